@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
@@ -35,7 +36,7 @@ func BenchmarkTurns(b *testing.B) {
 		var turns atomic.Int64
 		one := func() {
 			id := fmt.Sprint("m", turns.Add(1))
-			t := turn.Turn{Run: id, Began: time.Now(), Request: turn.Request{Seat: "dev", Epoch: 1, WorkKey: id, Events: []turn.TriggerEvent{{ID: id}}}}
+			t := turn.Turn{Run: id, Began: time.Now(), Request: runner.Request{Seat: "dev", Epoch: 1, WorkKey: id, Events: []runner.TriggerEvent{{ID: id}}}}
 			m.Open(&t)
 			c, err := m.Calling(b.Context(), &t, events.OutsideCall{Run: id, Number: 1, Tool: "shop__order", Same: id, EventIDs: []string{id}, Began: t.Began}, false)
 			if err == nil {

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -22,7 +23,7 @@ import (
 func (m *Memories) Calling(ctx context.Context, t *turn.Turn, c events.OutsideCall, here bool) (events.OutsideCall, error) {
 	s := m.of(t.Seat)
 	if s == nil {
-		return c, fmt.Errorf("%w: this node is giving the seat up", turn.ErrFenced)
+		return c, fmt.Errorf("%w: this node is giving the seat up", runner.ErrFenced)
 	}
 	if here {
 		c.Node = s.fence.Tenure.Owner.NodeID()
@@ -45,7 +46,7 @@ func (m *Memories) Calling(ctx context.Context, t *turn.Turn, c events.OutsideCa
 	}
 	switch {
 	case errors.Is(err, errDown):
-		err = fmt.Errorf("%w: %w", turn.ErrFenced, err)
+		err = fmt.Errorf("%w: %w", runner.ErrFenced, err)
 	case err != nil && ctx.Err() == nil:
 		err = fmt.Errorf("the call was not made, because it could not be recorded: %w", err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/memory"
@@ -19,7 +20,7 @@ import (
 // attempt is an attempt at the mail e-order.
 func (d *desk) attempt(run string) *turn.Turn {
 	t := &turn.Turn{
-		Request: turn.Request{Seat: "dev", Epoch: d.tenure.Epoch, WorkKey: "order", Events: []turn.TriggerEvent{{ID: "e-order", Type: events.TaskAssigned, Sender: "ops"}}},
+		Request: runner.Request{Seat: "dev", Epoch: d.tenure.Epoch, WorkKey: "order", Events: []runner.TriggerEvent{{ID: "e-order", Type: events.TaskAssigned, Sender: "ops"}}},
 		Run:     run, Began: time.Now(),
 	}
 	d.Open(t)
@@ -168,7 +169,7 @@ func TestCallsOnRecord(t *testing.T) {
 		if got := b.outcomes(); got != "made unknown made" {
 			t.Errorf("on the next node, people see %s", got)
 		}
-		if err := a.calls(first, 4, "glue", "", false); !errors.Is(err, turn.ErrFenced) {
+		if err := a.calls(first, 4, "glue", "", false); !errors.Is(err, runner.ErrFenced) {
 			t.Errorf("the former holder may make a call: %v", err)
 		}
 		second := b.attempt("r3")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -19,7 +20,7 @@ import (
 // opening is what a turn begins with whose mail says text.
 func (d *desk) opening(text string) string {
 	data, _ := json.Marshal(text)
-	t := turn.Turn{Request: turn.Request{Seat: "dev", Events: []turn.TriggerEvent{{Data: data, Conversation: "c1", Sender: "ops"}}}, Began: time.Now()}
+	t := turn.Turn{Request: runner.Request{Seat: "dev", Events: []runner.TriggerEvent{{Data: data, Conversation: "c1", Sender: "ops"}}}, Began: time.Now()}
 	d.Open(&t)
 	return string(t.Memory())
 }

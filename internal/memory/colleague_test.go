@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/memory"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -13,9 +14,9 @@ import (
 
 // asked begins a turn on a colleague's mail that carries a scope. All such mail shares a sender and a conversation.
 func (d *desk) asked(id, scope, text string) visit {
-	t := &turn.Turn{Run: id, Began: time.Now(), Request: turn.Request{
+	t := &turn.Turn{Run: id, Began: time.Now(), Request: runner.Request{
 		Seat: "dev", Epoch: d.tenure.Epoch, WorkKey: id,
-		Events: []turn.TriggerEvent{{ID: id, Type: events.A2ARequest, Sender: "support", Conversation: "c", Data: []byte(args("%q", text))}},
+		Events: []runner.TriggerEvent{{ID: id, Type: events.A2ARequest, Sender: "support", Conversation: "c", Data: []byte(args("%q", text))}},
 	}}
 	t.Baggage.Scope = d.ScopeOf(events.Mail{Handle: "dev", ID: id, Baggage: events.Baggage{Scope: scope}})
 	d.Open(t)
@@ -61,7 +62,7 @@ func TestASeatWithoutAScopeKeepsThatOfItsMail(t *testing.T) {
 		}
 		reflections := 0
 		for ; reflections < len(due(t, f)); reflections++ {
-			err := a.looksBack(due(t, f)[reflections], thinker(func(req turn.Request) error {
+			err := a.looksBack(due(t, f)[reflections], thinker(func(req runner.Request) error {
 				contains(t, req.Memory(), others(regexp.MustCompile(`(\w+)-mail`).FindStringSubmatch(string(req.Memory()))[1])...)
 				return nil
 			}))

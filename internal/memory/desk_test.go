@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
@@ -98,8 +99,8 @@ func (d *desk) down(mode component.Mode) {
 // call has the seat's agent call a tool, in a turn about mail from ops.
 func (d *desk) call(name, args string) (answer, refused string) {
 	d.t.Helper()
-	mail := turn.TriggerEvent{Sender: "ops", SenderName: "Olga", Conversation: "c1"}
-	t := turn.Turn{Request: turn.Request{Seat: "dev", WorkKey: "work", Events: []turn.TriggerEvent{mail}}, Run: "run"}
+	mail := runner.TriggerEvent{Sender: "ops", SenderName: "Olga", Conversation: "c1"}
+	t := turn.Turn{Request: runner.Request{Seat: "dev", WorkKey: "work", Events: []runner.TriggerEvent{mail}}, Run: "run"}
 	kit, err := tool.NewKit(t.Caller(), d.Tools())
 	if err != nil {
 		d.t.Fatal(err)
@@ -133,7 +134,7 @@ func (d *desk) turnedWithin(patience time.Duration, tenure commands.Tenure, work
 	defer cancel()
 	data, _ := json.Marshal(text)
 	t := turn.Turn{
-		Request: turn.Request{Seat: "dev", Epoch: tenure.Epoch, WorkKey: workKey, Events: []turn.TriggerEvent{
+		Request: runner.Request{Seat: "dev", Epoch: tenure.Epoch, WorkKey: workKey, Events: []runner.TriggerEvent{
 			{ID: "e-" + run, Type: events.TaskAssigned, Data: data, Conversation: "c1", Sender: "ops"},
 		}},
 		Run: run, Began: time.Now(), Called: d.used,

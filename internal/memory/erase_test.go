@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -80,8 +81,8 @@ func TestReflectionOnAnErasedTurnStoresNothing(t *testing.T) {
 		a := deskOf(t, f, "a")
 		a.Reflects = func(string) bool { return true }
 		a.up().visit("m1", "ada", "c1", `"my parcel goes to Ada Street"`).end(`"sent"`)
-		req := turn.Request{Seat: "dev", Epoch: a.tenure.Epoch, WorkKey: "reflection", Events: due(t, f)}
-		_, err := a.Reflection(thinker(func(turn.Request) error {
+		req := runner.Request{Seat: "dev", Epoch: a.tenure.Epoch, WorkKey: "reflection", Events: due(t, f)}
+		_, err := a.Reflection(thinker(func(runner.Request) error {
 			eraseRows(t, f, "episode.*")
 			f.Advance(time.Second)
 			if err := a.Reread(t.Context(), "dev", a.tenure.Epoch, anyKey); err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -25,7 +26,7 @@ func TestW3SeatIsIntroducedOnce(t *testing.T) {
 			return d.up()
 		}
 		works := func(d *desk, work string, outcome events.TurnOutcome) (told bool) {
-			t := turn.Turn{Request: turn.Request{Seat: "dev", Epoch: d.tenure.Epoch, WorkKey: work}, Run: work, Began: time.Now()}
+			t := turn.Turn{Request: runner.Request{Seat: "dev", Epoch: d.tenure.Epoch, WorkKey: work}, Run: work, Began: time.Now()}
 			d.Open(&t)
 			told = strings.Contains(string(t.Memory()), `"title":"Developer"`)
 			if err := d.Record(d.t.Context(), d.tenure, t, events.TurnCompleted{Handle: "dev", WorkKey: work, Outcome: outcome}); err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
@@ -63,11 +63,11 @@ func (m *Memories) Jobs(handle string) []*events.JobRecorded {
 }
 
 // StoreJob stores j in place of the record whose Change is over ("" for none), and returns its position. The error is
-// events.ErrConflict if the job has another record, and turn.ErrFenced if j's tenure no longer has the memory (F1).
+// events.ErrConflict if the job has another record, and runner.ErrFenced if j's tenure no longer has the memory (F1).
 func (m *Memories) StoreJob(ctx context.Context, j events.JobRecorded, over string) (position uint64, err error) {
 	s := m.of(j.Handle)
 	if s == nil || s.fence.Tenure.Epoch != j.Epoch {
-		return 0, fmt.Errorf("%w: %w", turn.ErrFenced, errDown)
+		return 0, fmt.Errorf("%w: %w", runner.ErrFenced, errDown)
 	}
 	stale := false
 	err = s.stored(ctx, func(*knowledge.Seat) (knowledge.Change, bool, error) {
@@ -82,7 +82,7 @@ func (m *Memories) StoreJob(ctx context.Context, j events.JobRecorded, over stri
 	case errors.Is(err, errPending):
 		return 0, fmt.Errorf("%w: %w", events.ErrUnknown, err)
 	case errors.Is(err, errDown), errors.As(err, new(*aggregates.FencedError)):
-		return 0, fmt.Errorf("%w: %w", turn.ErrFenced, err)
+		return 0, fmt.Errorf("%w: %w", runner.ErrFenced, err)
 	case err != nil:
 		return 0, err
 	case stale:

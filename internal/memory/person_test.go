@@ -3,8 +3,8 @@ package memory_test
 import (
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 func TestPersonWithoutANameIsTheSender(t *testing.T) {
@@ -17,7 +17,7 @@ func TestPersonWithoutANameIsTheSender(t *testing.T) {
 
 		v.Events = append(v.Events, v.Events[0])
 		contains(t, v.call("person", `{}`), "likes tea")
-		v.Events = append(v.Events, turn.TriggerEvent{Sender: "ops"})
+		v.Events = append(v.Events, runner.TriggerEvent{Sender: "ops"})
 		contains(t, v.call("person", `{"learned":"is rude"}`), "has 2 senders", "!stored")
 		contains(t, d.visit("m2", "", "d", `"tick"`).call("person", `{}`), "has no sender")
 		contains(t, d.visit("m3", "store", "e", `"7"`).call("person", `{"learned":"likes matte"}`), "has no sender", "!stored")

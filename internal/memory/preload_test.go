@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -49,7 +50,7 @@ func TestPreload(t *testing.T) {
 			}
 			bulk := d.Rows.ReadEach(t.Context(), opened)
 			for i, tenure := range tenures {
-				run := turn.Turn{Request: turn.Request{Seat: tenure.Lease.ID}}
+				run := turn.Turn{Request: runner.Request{Seat: tenure.Lease.ID}}
 				rows, err := d.Rows.Read(t.Context(), run.Seat, opened[run.Seat])
 				if err != nil || len(rows) != round*turns || !slices.EqualFunc(rows, bulk[run.Seat], func(a, b events.Message) bool { return a.Seq == b.Seq }) {
 					t.Fatalf("round %d: %s has %d rows, and %d in bulk: %v", round, run.Seat, len(rows), len(bulk[run.Seat]), err)

@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
-// recollection implements turn.Recollection.
+// recollection implements runner.Recollection.
 type recollection struct {
 	m *Memories
 	s *seat

@@ -13,9 +13,9 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
@@ -159,35 +159,29 @@ func (s *seat) hasEpisode(id events.RowID) (has bool) {
 
 // Reflection returns the runner for a seat's reflect mailbox. It has agent look back at the seat's
 // turns and keep what matters of them, with the memory's tools. If agent is nil, nothing looks back.
-func (m *Memories) Reflection(agent turn.Runner) turn.Runner { return reflection{m, agent} }
+func (m *Memories) Reflection(agent runner.Runner) runner.Runner { return reflection{m, agent} }
 
 type reflection struct {
 	m     *Memories
-	agent turn.Runner
+	agent runner.Runner
 }
 
-// Longest is how long Run may take.
-func (r reflection) Longest() time.Duration {
-	if bounded, is := r.agent.(interface{ Longest() time.Duration }); is {
-		return bounded.Longest()
+// Traits implements runner.Runner.
+func (r reflection) Traits() runner.Traits {
+	if r.agent == nil {
+		return runner.Traits{Longest: time.Minute}
 	}
-	return time.Minute
+
+	traits := r.agent.Traits()
+	return runner.Traits{Name: traits.Name, Longest: cmp.Or(traits.Longest, time.Minute)}
 }
 
-// String names the agent's program.
-func (r reflection) String() string {
-	if program, is := r.agent.(fmt.Stringer); is {
-		return program.String()
-	}
-	return ""
-}
-
-// Run implements turn.Runner.
-func (r reflection) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
-	done := turn.Reply{JSON: json.RawMessage(`{}`)}
+// Run implements runner.Runner.
+func (r reflection) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
+	done := runner.Reply{JSON: json.RawMessage(`{}`)}
 	s := r.m.of(req.Seat)
 	if s == nil {
-		return done, fmt.Errorf("%w: %w", turn.ErrFenced, errDown)
+		return done, fmt.Errorf("%w: %w", runner.ErrFenced, errDown)
 	}
 	var due reflectionDue
 	if err := json.Unmarshal(req.Events[0].Data, &due); err != nil {
@@ -224,7 +218,8 @@ func (r reflection) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 	}()
 	reply, err := r.agent.Run(ctx, req, calls)
 	looked = err == nil
-	if err != nil && ctx.Err() == nil && costs(r.agent) && !errors.Is(err, turn.ErrFenced) && !errors.Is(err, subprocess.ErrAlive) {
+	endsSeat := errors.Is(err, runner.ErrFenced) || errors.Is(err, subprocess.ErrAlive)
+	if err != nil && ctx.Err() == nil && r.agent.Traits().UsesModel && !endsSeat { // a model costs money, so it is not asked again and again
 		if len(due.Alike) == 0 && aboutTurns(r.agent, err) && s.givesUp() {
 			looked = true
 			s.Log.Warn("look_back_given_up", "turn", s.back.from[0], "err", err, "do", "nothing for a single turn: the seat goes on with its later turns. If this keeps happening, run `tenure provider check`")
@@ -236,16 +231,10 @@ func (r reflection) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 	return reply, err
 }
 
-// costs says whether the agent asks a language model: then it does not try again and again.
-func costs(agent turn.Runner) bool {
-	model, ok := agent.(interface{ UsesModel() bool })
-	return ok && model.UsesModel()
-}
-
 // aboutTurns reports whether a language model answered, and did not take the turns that it was to look back at.
-func aboutTurns(agent turn.Runner, err error) bool {
-	model, ok := agent.(interface{ Rejected(error) bool })
-	return ok && model.Rejected(err)
+func aboutTurns(agent runner.Runner, err error) bool {
+	rejected := agent.Traits().Rejected
+	return rejected != nil && rejected(err)
 }
 
 // givesUp counts a look back that the model refused, and reports whether the seat is to pass over its turns. One
@@ -264,7 +253,7 @@ func (s *seat) givesUp() bool {
 }
 
 // beginLookBack gives the agent the turns that are due, and says whether there are any.
-func (s *seat) beginLookBack(req *turn.Request, due reflectionDue) (has bool) {
+func (s *seat) beginLookBack(req *runner.Request, due reflectionDue) (has bool) {
 	mode, _ := s.mode(s.handle)
 	s.search(func(k *knowledge.Seat) {
 		if due.Since > 0 && due.Since < s.lookedFrom { // an earlier tenure left them, even if this one has looked back since

@@ -13,6 +13,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	modelrunner "github.com/seat-tenure/tenure/internal/agent/runner/model"
+	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -23,7 +26,7 @@ import (
 )
 
 // due returns what waits in dev's reflect mailbox, the oldest first.
-func due(t *testing.T, f *seattest.Fleet) (all []turn.TriggerEvent) {
+func due(t *testing.T, f *seattest.Fleet) (all []runner.TriggerEvent) {
 	t.Helper()
 	mail := broker.NewMailboxes(f.Conn)
 	for from := uint64(1); ; {
@@ -38,19 +41,21 @@ func due(t *testing.T, f *seattest.Fleet) (all []turn.TriggerEvent) {
 		if err != nil || m.Type != events.ReflectionDue {
 			t.Fatalf("mail %+v, %v", m, err)
 		}
-		all, from = append(all, turn.TriggerEvent{ID: m.ID, Type: m.Type, Data: m.Data}), msg.Seq+1
+		all, from = append(all, runner.TriggerEvent{ID: m.ID, Type: m.Type, Data: m.Data}), msg.Seq+1
 	}
 }
 
 // thinker is an agent that looks back.
-type thinker func(req turn.Request) error
+type thinker func(req runner.Request) error
 
-func (do thinker) Run(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
-	return turn.Reply{JSON: json.RawMessage(`{}`)}, do(req)
+func (thinker) Traits() runner.Traits { return runner.Traits{} }
+
+func (do thinker) Run(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
+	return runner.Reply{JSON: json.RawMessage(`{}`)}, do(req)
 }
 
-func (d *desk) looksBack(e turn.TriggerEvent, agent turn.Runner) error {
-	_, err := d.Reflection(agent).Run(d.t.Context(), turn.Request{Seat: "dev", Epoch: d.tenure.Epoch, Events: []turn.TriggerEvent{e}}, nil)
+func (d *desk) looksBack(e runner.TriggerEvent, agent runner.Runner) error {
+	_, err := d.Reflection(agent).Run(d.t.Context(), runner.Request{Seat: "dev", Epoch: d.tenure.Epoch, Events: []runner.TriggerEvent{e}}, nil)
 	return err
 }
 
@@ -118,11 +123,11 @@ func TestAgentLooksBack(t *testing.T) {
 			t.Fatalf("%d reminders, want one for both turns", len(all))
 		}
 		tired := errors.New("tired")
-		if err := a.looksBack(all[0], thinker(func(turn.Request) error { return tired })); !errors.Is(err, tired) {
+		if err := a.looksBack(all[0], thinker(func(runner.Request) error { return tired })); !errors.Is(err, tired) {
 			t.Fatal(err)
 		}
 		looked := 0
-		think := thinker(func(req turn.Request) error {
+		think := thinker(func(req runner.Request) error {
 			looked++
 			var o knowledge.Opening
 			if err := json.Unmarshal(req.Memory(), &o); err != nil || len(o.Turns) != 2 || o.Turns[0].Asked != "deliver w2" {
@@ -150,7 +155,7 @@ func TestAgentLooksBack(t *testing.T) {
 		}
 		func() {
 			defer func() { _ = recover() }()
-			_ = a.looksBack(all[1], thinker(func(turn.Request) error { panic("a bug") }))
+			_ = a.looksBack(all[1], thinker(func(runner.Request) error { panic("a bug") }))
 			t.Error("the panic was lost")
 		}()
 		a.says("remember", `{"text":"Later."}`, `"stored"`)
@@ -185,7 +190,7 @@ func TestSeatIsRemindedAgain(t *testing.T) {
 		if all = due(t, f); len(all) != 2 {
 			t.Fatalf("%d reminders, want another one after the third turn", len(all))
 		}
-		err := a.looksBack(all[1], thinker(func(req turn.Request) error {
+		err := a.looksBack(all[1], thinker(func(req runner.Request) error {
 			var o knowledge.Opening
 			if err := json.Unmarshal(req.Memory(), &o); err != nil || len(o.Turns) != 3 {
 				t.Errorf("it looks back at %s, %v", req.Memory(), err)
@@ -226,7 +231,7 @@ func TestSeatLooksBackAtAllTurns(t *testing.T) {
 
 // sees is an agent that notes the first word of each turn that it looks back at.
 func sees(t *testing.T, seen map[string]bool) thinker {
-	return func(req turn.Request) error {
+	return func(req runner.Request) error {
 		var o knowledge.Opening
 		if err := json.Unmarshal(req.Memory(), &o); err != nil || len(o.Turns) == 0 {
 			t.Errorf("it looks back at %s, %v", req.Memory(), err)
@@ -304,26 +309,22 @@ func TestNextHolderLooksBackAtWhatIsLeft(t *testing.T) {
 }
 
 // held are the calls of a seat that does not move.
-type held struct{}
-
-func (held) Fence() error { return nil }
-
-func (held) Suspended() bool { return false }
+type held struct{ runnertest.Calls }
 
 func (held) Call(context.Context, string, string, json.RawMessage) (json.RawMessage, error) {
 	return nil, errors.New("no calls")
 }
 
 // looksBackWith has a language model look back that says always the same. The mail is settled.
-func (d *desk) looksBackWith(e turn.TriggerEvent, says string) {
+func (d *desk) looksBackWith(e runner.TriggerEvent, says string) {
 	d.t.Helper()
 	d.looksBackAt(e, words(says))
 }
 
-func (d *desk) looksBackAt(e turn.TriggerEvent, endpoint http.RoundTripper) {
+func (d *desk) looksBackAt(e runner.TriggerEvent, endpoint http.RoundTripper) {
 	d.t.Helper()
-	model := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}
-	req := turn.Request{Seat: "dev", Epoch: d.tenure.Epoch, Events: []turn.TriggerEvent{e}}
+	model := modelrunner.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}
+	req := runner.Request{Seat: "dev", Epoch: d.tenure.Epoch, Events: []runner.TriggerEvent{e}}
 	if _, err := d.Reflection(model).Run(d.t.Context(), req, held{}); err != nil {
 		d.t.Errorf("it is to be tried again: %v", err)
 	}
@@ -347,7 +348,7 @@ func TestModelTriesOnce(t *testing.T) {
 		if n := len(due(t, f)); n != 2 {
 			t.Errorf("%d reminders, want one for each turn", n)
 		}
-		err := a.looksBack(due(t, f)[1], thinker(func(req turn.Request) error {
+		err := a.looksBack(due(t, f)[1], thinker(func(req runner.Request) error {
 			var o knowledge.Opening
 			if err := json.Unmarshal(req.Memory(), &o); err != nil || len(o.Turns) != 2 {
 				t.Errorf("it looks back at %s, %v", req.Memory(), err)
@@ -436,7 +437,7 @@ func TestSeatDraftsASkill(t *testing.T) {
 		if len(all) != 2 { // the first is about what the seat did since it came up
 			t.Fatalf("%d reminders", len(all))
 		}
-		if err := a.looksBack(all[1], thinker(func(req turn.Request) error {
+		if err := a.looksBack(all[1], thinker(func(req runner.Request) error {
 			var o knowledge.Opening
 			if err := json.Unmarshal(req.Memory(), &o); err != nil || len(o.Turns) != 3 {
 				t.Errorf("it looks back at %s, %v", req.Memory(), err)
@@ -449,7 +450,7 @@ func TestSeatDraftsASkill(t *testing.T) {
 		if a.learns(); len(due(t, f)) != 2 {
 			t.Error("it is to draft another skill about the same work")
 		}
-		if err := a.looksBack(all[0], thinker(func(turn.Request) error {
+		if err := a.looksBack(all[0], thinker(func(runner.Request) error {
 			for i := range 20 {
 				a.says("remember", args(`{"text":%q}`, fmt.Sprint("Fact ", i)), `"stored"`)
 			}
@@ -468,7 +469,7 @@ func TestTurnNamesItsSkills(t *testing.T) {
 		a := deskOf(t, f, "a").up()
 		a.says("skill", `{"name":"release","body":"Build, test, then publish.","reason":"new"}`, `"stored"`)
 		for _, work := range []string{"with", "without"} {
-			a.Open(&turn.Turn{Request: turn.Request{Seat: "dev", Epoch: a.tenure.Epoch, WorkKey: work}, Began: time.Now()})
+			a.Open(&turn.Turn{Request: runner.Request{Seat: "dev", Epoch: a.tenure.Epoch, WorkKey: work}, Began: time.Now()})
 			if work == "with" {
 				a.says("skill", `{"name":"release"}`, "then publish")
 			}
@@ -487,7 +488,7 @@ func TestTurnNamesItsSkills(t *testing.T) {
 // TestThinkingHasNoReviewer: what is good work says nothing about what to remember of it.
 func TestThinkingHasNoReviewer(t *testing.T) {
 	t.Parallel()
-	m, is := memory.New(memory.Deps{Now: clock.FromTime}).Thinking(turn.Model{Task: "Draw a poster.", Review: "A poster has a title."}).(turn.Model)
+	m, is := memory.New(memory.Deps{Now: clock.FromTime}).Thinking(modelrunner.Model{Task: "Draw a poster.", Review: "A poster has a title."}).(modelrunner.Model)
 	if !is || m.Review != "" || m.Task == "Draw a poster." {
 		t.Errorf("the seat looks back with %+v", m)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -34,9 +35,9 @@ func (d *desk) divided(mode *events.ScopeMode) *desk {
 
 // visit begins a turn on a mail with that JSON data.
 func (d *desk) visit(id, sender, conversation, data string) visit {
-	t := &turn.Turn{Run: id, Began: time.Now(), Request: turn.Request{
+	t := &turn.Turn{Run: id, Began: time.Now(), Request: runner.Request{
 		Seat: "dev", Epoch: d.tenure.Epoch, WorkKey: id,
-		Events: []turn.TriggerEvent{{ID: id, Type: events.TaskAssigned, Sender: sender, Conversation: conversation, Data: []byte(data)}},
+		Events: []runner.TriggerEvent{{ID: id, Type: events.TaskAssigned, Sender: sender, Conversation: conversation, Data: []byte(data)}},
 	}}
 	t.Baggage.Scope = d.ScopeOf(events.Mail{Handle: "dev", ID: id, Sender: sender, Conversation: conversation})
 	d.Open(t)
@@ -118,7 +119,7 @@ func TestScopeSetLater(t *testing.T) {
 		v.call("skill", `{"name":"ada-skill","body":"x","reason":"x"}`)
 		v.end(`"ok"`)
 		v = a.visit("2", "ada", "c", `"both-mail"`)
-		v.Events = append(v.Events, turn.TriggerEvent{Sender: "bo"})
+		v.Events = append(v.Events, runner.TriggerEvent{Sender: "bo"})
 		v.call("remember", `{"text":"both-note"}`)
 		v.end(`"ok"`)
 		ok(a.PinSkill(t.Context(), wish, "ada-skill", true))
@@ -229,7 +230,7 @@ func (c *crowd) useTools(v visit, mark string) {
 func (c *crowd) reflect(f *seattest.Fleet) {
 	for _, e := range due(c.t, f)[c.reminded:] {
 		c.reminded++
-		err := c.looksBack(e, thinker(func(req turn.Request) error {
+		err := c.looksBack(e, thinker(func(req runner.Request) error {
 			mark := marks.FindString(string(req.Memory()))
 			c.reads(mark, "reflection", string(req.Memory()))
 			c.useTools(visit{&turn.Turn{Request: req, Run: e.ID}, c.desk}, mark)
@@ -306,7 +307,7 @@ func TestReflectionGoesScopeByScope(t *testing.T) {
 		}
 		got := ""
 		for i := 0; i < len(due(t, f)); i++ {
-			err := a.looksBack(due(t, f)[i], thinker(func(req turn.Request) error {
+			err := a.looksBack(due(t, f)[i], thinker(func(req runner.Request) error {
 				var o struct{ Turns []struct{ Asked string } }
 				err := json.Unmarshal(req.Memory(), &o)
 				got += fmt.Sprint(o.Turns)

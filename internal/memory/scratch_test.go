@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -28,7 +29,7 @@ type rehearsed struct {
 
 func rehearsedAt(t *testing.T, began time.Time) rehearsed {
 	r := rehearsed{Scratch: memory.NewScratch(company.Role{Handle: "dev"}, knowledge.Job{Company: "Acme"}), t: t}
-	r.turn = &turn.Turn{Request: turn.Request{Seat: "dev", WorkKey: "w", Events: []turn.TriggerEvent{{ID: "e", Sender: "ops", Conversation: "c1"}}}, Run: "run", Began: began}
+	r.turn = &turn.Turn{Request: runner.Request{Seat: "dev", WorkKey: "w", Events: []runner.TriggerEvent{{ID: "e", Sender: "ops", Conversation: "c1"}}}, Run: "run", Began: began}
 	return r
 }
 

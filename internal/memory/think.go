@@ -13,11 +13,12 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltext"
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/internal/memory/learning"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
@@ -36,18 +37,18 @@ the next time easier, unless a skill in "memory.skills" covers it.
 When you are done, answer with one short sentence about what you kept.`
 
 // Thinker returns an agent that has the model look back at a seat's turns, nil without a model.
-func (m *Memories) Thinker() turn.Runner {
+func (m *Memories) Thinker() runner.Runner {
 	if m.Chat == nil {
 		return nil
 	}
-	return m.Thinking(turn.Model{Chat: m.Chat})
+	return m.Thinking(model.Model{Chat: m.Chat})
 }
 
 // Thinking returns the agent of a seat as it looks back at the seat's turns. One that is told what to do has
 // another task then.
-func (m *Memories) Thinking(agent turn.Runner) turn.Runner {
-	if told, ok := agent.(interface{ WithTask(string) turn.Runner }); ok {
-		return told.WithTask(lookBackTask)
+func (m *Memories) Thinking(agent runner.Runner) runner.Runner {
+	if withTask := agent.Traits().WithTask; withTask != nil {
+		return withTask(lookBackTask)
 	}
 	return agent
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -96,7 +97,7 @@ func TestFormerHolderRecordsNoGroupOfCalls(t *testing.T) {
 		deskOf(t, f, "b").up()
 		a.conn.Faults.Delay(time.Millisecond)
 		a.together(20, func(v visit) {
-			if err := v.orders(); !errors.Is(err, turn.ErrFenced) {
+			if err := v.orders(); !errors.Is(err, runner.ErrFenced) {
 				t.Errorf("%s may make its call: %v", v.Run, err)
 			}
 		})
@@ -148,9 +149,9 @@ func TestTurnBesideAReflectionKeepsItsScope(t *testing.T) {
 		a := deskOf(t, f, "a").divided(&mode)
 		a.Reflects = func(string) bool { return true }
 		a.up().visit("m1", "ada", "c1", `"my parcel goes to Ada Street"`).end(`"sent"`)
-		req := turn.Request{Seat: "dev", Epoch: a.tenure.Epoch, WorkKey: "reflection", Events: due(t, f)}
+		req := runner.Request{Seat: "dev", Epoch: a.tenure.Epoch, WorkKey: "reflection", Events: due(t, f)}
 		reflection := visit{&turn.Turn{Request: req, Run: "r"}, a}
-		_, err := a.Reflection(thinker(func(turn.Request) error {
+		_, err := a.Reflection(thinker(func(runner.Request) error {
 			bo := a.visit("m2", "bo", "c2", `"where is the parcel?"`)
 			for i := range 25 {
 				contains(t, bo.call("remember", `{"text":"parcel %d goes to Bo Lane"}`, i), `"stored"`)

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // withTotal runs a test on a seat whose total is 40. The memory's log has the tenure's takeover at that position.
@@ -56,7 +56,7 @@ func TestNothingIsChargedToALogThatWasSetBack(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withTotal(t, func(t *testing.T, f *seattest.Fleet, a *desk, takeover uint64) {
 				lose(f, takeover)
-				if err := a.charges(2, ""); !errors.Is(err, turn.ErrFenced) || a.gaveBack.Load() == 0 {
+				if err := a.charges(2, ""); !errors.Is(err, runner.ErrFenced) || a.gaveBack.Load() == 0 {
 					t.Errorf("got %v, and the seat was given back %d times", err, a.gaveBack.Load())
 				}
 			})
@@ -76,7 +76,7 @@ func TestASeatIsGivenBackIfTheLogVanishesUnderACharge(t *testing.T) {
 		f.Advance(time.Minute)
 		f.Conn.Recreate(events.StreamMemories)
 		a.conn.Faults.CutOff(false)
-		if err := <-charged; !errors.Is(err, turn.ErrFenced) || a.gaveBack.Load() == 0 {
+		if err := <-charged; !errors.Is(err, runner.ErrFenced) || a.gaveBack.Load() == 0 {
 			t.Errorf("got %v, and the seat was given back %d times", err, a.gaveBack.Load())
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -120,7 +121,7 @@ func TestFormerHolderChargesNothing(t *testing.T) {
 		leveltest.Raise(t, f.Conn)
 		a := deskOf(t, f, "a").up()
 		deskOf(t, f, "b").up()
-		if err := a.charges(1, ""); !errors.Is(err, turn.ErrFenced) {
+		if err := a.charges(1, ""); !errors.Is(err, runner.ErrFenced) {
 			t.Errorf("got %v", err)
 		}
 		deskOf(t, f, "c").up().wantTotal(0)

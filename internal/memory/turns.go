@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -167,7 +168,7 @@ func both(a, b []string) []string {
 }
 
 // asked returns what the mail says, in at most limit characters.
-func asked(mail []turn.TriggerEvent, limit int) string {
+func asked(mail []runner.TriggerEvent, limit int) string {
 	data := make([]json.RawMessage, len(mail))
 	for i, e := range mail {
 		data[i] = e.Data

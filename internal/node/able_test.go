@@ -9,20 +9,22 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // choosy runs on a node only if check finds nothing missing there.
 type choosy struct {
-	turn.Echo
+	runner.Echo
 	check func() error
 }
 
-func (c choosy) Check(context.Context) error { return c.check() }
+func (c choosy) Traits() runner.Traits {
+	return runner.Traits{Check: func(context.Context) error { return c.check() }}
+}
 
 // retitled applies a revision in which all clerks are writers.
 func (h *hosted) retitled(t *testing.T) {
@@ -45,7 +47,7 @@ func TestRevisionWhileASeatComesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		looked, goOn := make(chan struct{}, 1), make(chan struct{})
 		h := boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), func(g *node.Given) {
-			g.Runner = func(role company.Role) turn.Runner {
+			g.Runner = func(role company.Role) runner.Runner {
 				return choosy{check: func() error {
 					if role.Title != "Clerk" {
 						return errNoProgram
@@ -78,12 +80,12 @@ func TestRevisionWhileASeatMoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
-			g.Runner = func(company.Role) turn.Runner { return turn.Echo{Delay: 20 * time.Second} }
+			g.Runner = func(company.Role) runner.Runner { return runner.Echo{Delay: 20 * time.Second} }
 		})
 		awaitShares(t, 30*time.Second, []*hosted{a}, 1)
 		looked := make(chan struct{}, 1)
 		b := boot(t, f, "b", nil, func(g *node.Given) {
-			g.Runner = func(role company.Role) turn.Runner {
+			g.Runner = func(role company.Role) runner.Runner {
 				return choosy{check: func() error {
 					if role.Title != "Clerk" {
 						return errNoProgram
@@ -118,8 +120,8 @@ func TestFewChecksDuringALongTurn(t *testing.T) {
 		f := newFleet(t)
 		var looks atomic.Int32
 		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
-			g.Runner = func(role company.Role) turn.Runner {
-				return choosy{turn.Echo{Delay: 10 * time.Minute}, func() error {
+			g.Runner = func(role company.Role) runner.Runner {
+				return choosy{runner.Echo{Delay: 10 * time.Minute}, func() error {
 					if role.Title == "Clerk" {
 						return nil
 					}

@@ -18,9 +18,9 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // adapterRig is a watched fleet with narrow tokens. Its agent narrates a mail's text, and replies with its number.
@@ -28,10 +28,12 @@ type adapterRig struct {
 	*watched
 	t     *testing.T
 	mu    sync.Mutex
-	ended []turn.TriggerEvent // that turns have finished
+	ended []runner.TriggerEvent // that turns have finished
 }
 
-func (r *adapterRig) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*adapterRig) Traits() runner.Traits { return runner.Traits{} }
+
+func (r *adapterRig) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	var data struct{ Text string }
 	mail := req.Events[0]
 	if json.Unmarshal(mail.Data, &data); data.Text == "PANIC" {
@@ -40,15 +42,15 @@ func (r *adapterRig) Run(ctx context.Context, req turn.Request, calls turn.Calls
 	req.Events = slices.Clone(req.Events)
 	req.Events[0].Data, _ = json.Marshal(data.Text)
 	if _, err := (narrator{}).Run(ctx, req, calls); err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.ended = append(r.ended, mail)
-	return turn.Reply{JSON: fmt.Appendf(nil, `{"text":"OneTwo #%d"}`, len(r.ended))}, nil
+	return runner.Reply{JSON: fmt.Appendf(nil, `{"text":"OneTwo #%d"}`, len(r.ended))}, nil
 }
 
-func (r *adapterRig) mail() []turn.TriggerEvent {
+func (r *adapterRig) mail() []runner.TriggerEvent {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.ended)
@@ -67,7 +69,7 @@ func withAdapters(t *testing.T, test func(*testing.T, *adapterRig)) {
 	}
 	r := &adapterRig{}
 	whileWatched(t, strings.Replace(narratorDoc, "approve:", "memory: {scope: conversation}, approve:", 1)+"estate: {}\n", func(g *node.Given) {
-		g.Runner = func(company.Role) turn.Runner { return r }
+		g.Runner = func(company.Role) runner.Runner { return r }
 	}, func(t *testing.T, w *watched) {
 		r.watched, r.t = w, t
 		w.front.stop()

@@ -10,15 +10,16 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // TestAgentsAreKnown: whatever agent a company document can name, a node can run.
 func TestAgentsAreKnown(t *testing.T) {
 	t.Parallel()
-	if names := slices.Sorted(maps.Keys(turn.CLIKinds)); !slices.Equal(names, company.Agents) {
+	if names := slices.Sorted(maps.Keys(program.CLIKinds)); !slices.Equal(names, company.Agents) {
 		t.Errorf("a company can name %q, and nodes run %q", company.Agents, names)
 	}
 }
@@ -26,10 +27,12 @@ func TestAgentsAreKnown(t *testing.T) {
 // looker is an agent that replies with what it is told of the store's seat.
 type looker struct{}
 
-// Run implements turn.Runner.
-func (looker) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (looker) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner.
+func (looker) Run(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 	value, err := calls.Call(ctx, "1", "seat_status", json.RawMessage(`{"seat":"store"}`))
-	return turn.Reply{JSON: value}, err
+	return runner.Reply{JSON: value}, err
 }
 
 func TestReportedLiveness(t *testing.T) {
@@ -58,7 +61,7 @@ func TestSeatStatusOfADeadHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		start := func(id string) *hosted {
-			return boot(t, f, id, []byte(shopDoc), func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return looker{} } })
+			return boot(t, f, id, []byte(shopDoc), func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return looker{} } })
 		}
 		a := start("a")
 		awaitShares(t, time.Minute, []*hosted{a}, 1)

@@ -12,12 +12,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // alarmedShop is a fleet that alerts ada by e-mail, through the seat support.
@@ -42,18 +42,20 @@ roles:
 	})
 }
 
-func (s *alarmedShop) Run(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+func (*alarmedShop) Traits() runner.Traits { return runner.Traits{} }
+
+func (s *alarmedShop) Run(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 	if s.broken.Load() {
-		return turn.Reply{}, errors.New("a customer's secret")
+		return runner.Reply{}, errors.New("a customer's secret")
 	}
-	return turn.Reply{JSON: []byte(`"done"`)}, nil
+	return runner.Reply{JSON: []byte(`"done"`)}, nil
 }
 
 func (s *alarmedShop) start(id string, changes ...func(*node.Given)) *hosted {
 	dir := s.t.TempDir()
 	os.WriteFile(filepath.Join(dir, "mailbox"), []byte(emailtest.Password), 0o600)
 	s.node = boot(s.t, s.Fleet, id, []byte(s.doc), func(g *node.Given) {
-		g.Secrets.Dir, g.EmailDial, g.Runner = dir, s.provider.Dial, func(company.Role) turn.Runner { return s }
+		g.Secrets.Dir, g.EmailDial, g.Runner = dir, s.provider.Dial, func(company.Role) runner.Runner { return s }
 		for _, change := range changes {
 			change(g)
 		}

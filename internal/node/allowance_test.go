@@ -26,13 +26,13 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (
@@ -76,22 +76,24 @@ func (s *publicShop) takeOver() {
 	os.WriteFile(filepath.Join(dir, "site"), []byte(publicSecret), 0o600)
 	s.boots++
 	s.node = boot(s.t, s.Fleet, fmt.Sprint("n", s.boots), []byte(s.doc), func(g *node.Given) {
-		g.Hooks, g.Secrets.Dir, g.EmailDial, g.Runner = newMemoryListener(), dir, s.provider.Dial, func(company.Role) turn.Runner { return s }
+		g.Hooks, g.Secrets.Dir, g.EmailDial, g.Runner = newMemoryListener(), dir, s.provider.Dial, func(company.Role) runner.Runner { return s }
 	})
 	s.Until(func() bool { return s.node.held() == 2 })
 	s.Advance(time.Second)
 }
 
-// Run implements turn.Runner. Beside the front desk's words it knows "spend", and it counts the files that it can read.
-func (s *publicShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*publicShop) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner. Beside the front desk's words it knows "spend", and it counts the files that it can read.
+func (s *publicShop) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	for bytes.Contains(req.Events[0].Data, []byte(`"spend"`)) {
 		if err := meter.From(ctx).Charge(ctx, budget.Report{Input: 20_000}); err != nil {
-			return turn.Reply{}, err
+			return runner.Reply{}, err
 		}
 	}
 	for _, a := range req.Files() {
 		if data, _, _ := req.ReadFile(ctx, a); len(data) > 0 {
-			return turn.Reply{JSON: []byte(`"I see your photo"`)}, nil
+			return runner.Reply{JSON: []byte(`"I see your photo"`)}, nil
 		}
 	}
 	return s.frontDesk.Run(ctx, req, calls)

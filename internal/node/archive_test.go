@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
@@ -28,7 +29,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/objectstore"
 	"github.com/seat-tenure/tenure/internal/lib/objectstore/objectstest"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const archivedShopDoc = `company: {name: Shop}
@@ -64,7 +64,7 @@ func newArchivedShop(t *testing.T, store objectstore.Store) *archivedShop {
 	for _, id := range []string{"a", "b"} {
 		s.nodes[id] = boot(t, s.Fleet, id, []byte(archivedShopDoc), func(g *node.Given) {
 			g.Tools = []tool.Tool{tool.New("shop__refund", "Refunds.", true, outside), tool.New("shop__note", "Notes.", true, outside)}
-			g.Runner = func(company.Role) turn.Runner { return s }
+			g.Runner = func(company.Role) runner.Runner { return s }
 			if id == "b" {
 				g.Archive = s.target
 			}
@@ -75,15 +75,17 @@ func newArchivedShop(t *testing.T, store objectstore.Store) *archivedShop {
 	return s
 }
 
-// Run implements turn.Runner. It puts the customer's text into its calls and errors.
-func (*archivedShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
-	done := turn.Reply{JSON: []byte(`"done"`)}
+func (*archivedShop) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner. It puts the customer's text into its calls and errors.
+func (*archivedShop) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
+	done := runner.Reply{JSON: []byte(`"done"`)}
 	if req.Resume != nil {
 		return done, nil
 	}
 	var mail struct{ Text string }
 	if err := json.Unmarshal(req.Events[0].Data, &mail); err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 
 	arguments := fmt.Appendf(nil, `{"eur":900,"note":%q}`, mail.Text)
@@ -97,7 +99,7 @@ func (*archivedShop) Run(ctx context.Context, req turn.Request, calls turn.Calls
 		panic(mail.Text)
 	}
 
-	return turn.Reply{}, fmt.Errorf("cannot %s", mail.Text)
+	return runner.Reply{}, fmt.Errorf("cannot %s", mail.Text)
 }
 
 // refund has Zelda ask for a refund, and approves it.

@@ -13,17 +13,17 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // shop is a company whose sales ask the workshop, which asks the store. Each is asked by mail and does not
 // know who waits for whom.
 type shop struct {
 	mu   sync.Mutex
-	runs []turn.Request // guarded by mu
+	runs []runner.Request // guarded by mu
 	// meanwhile, if not nil, is called by the store before it answers.
 	meanwhile func(question string)
 }
@@ -35,8 +35,10 @@ roles:
   - {handle: store, runner: {echo: {}}, placement: {node: b}}
 `
 
-// Run implements turn.Runner.
-func (s *shop) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*shop) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner.
+func (s *shop) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	req.Memory() // it reads what it is told
 	s.mu.Lock()
 	s.runs = append(s.runs, req)
@@ -48,16 +50,16 @@ func (s *shop) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	e := req.Events[0]
 	if args := asks[req.Seat+" "+e.Type]; args != "" {
 		_, err := calls.Call(ctx, "1", "ask", json.RawMessage(args))
-		return turn.Reply{JSON: json.RawMessage(`"passed over"`)}, err
+		return runner.Reply{JSON: json.RawMessage(`"passed over"`)}, err
 	}
 	if req.Seat == "store" && s.meanwhile != nil {
 		s.meanwhile(e.ID)
 	}
-	return turn.Reply{JSON: json.RawMessage(map[string]string{"store": `"wood for 2"`, "workshop": `"2 boats"`, "sales": `"sold"`}[req.Seat])}, nil
+	return runner.Reply{JSON: json.RawMessage(map[string]string{"store": `"wood for 2"`, "workshop": `"2 boats"`, "sales": `"sold"`}[req.Seat])}, nil
 }
 
 // of lists what a seat was told by mail of that type, a turn each.
-func (s *shop) of(seat, typ string) (all []turn.Request) {
+func (s *shop) of(seat, typ string) (all []runner.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, r := range s.runs {
@@ -98,7 +100,7 @@ func TestQuestionsBetweenSeats(t *testing.T) {
 			}
 			mailTo(t, f, "sales", "order")
 			<-b.twin.Ended()
-			boot(t, f, "b", nil, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return s } })
+			boot(t, f, "b", nil, func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return s } })
 		}, 2},
 		"the seat that is asked is removed": {func(t *testing.T, f *seattest.Fleet, _ *shop, a, _ *hosted) {
 			if _, err := f.Op.Pause(t.Context(), "store", false, "stocktaking", "ops"); err != nil {
@@ -123,7 +125,7 @@ func TestQuestionsBetweenSeats(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, s := newFleet(t), &shop{}
 				start := func(id string) *hosted {
-					return boot(t, f, id, []byte(shopDoc), func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return s } })
+					return boot(t, f, id, []byte(shopDoc), func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return s } })
 				}
 				a := start("a")
 				awaitShares(t, time.Minute, []*hosted{a}, 1)
@@ -165,11 +167,13 @@ func TestQuestionsBetweenSeats(t *testing.T) {
 // curious asks the store in each turn, and passes on how that ended.
 type curious chan error
 
-// Run implements turn.Runner.
-func (c curious) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (curious) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner.
+func (c curious) Run(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 	_, err := calls.Call(ctx, "1", "ask", json.RawMessage(`{"to":"store","question":"How much wood is there?"}`))
 	c <- err
-	return turn.Reply{JSON: json.RawMessage(`"guessed"`)}, nil
+	return runner.Reply{JSON: json.RawMessage(`"guessed"`)}, nil
 }
 
 // TestNoQuestionBesideAnOlderBuild proves that an agent is told at once if its question might come to a node of an
@@ -180,7 +184,7 @@ func TestNoQuestionBesideAnOlderBuild(t *testing.T) {
 		f, asked := newFleet(t), make(curious, 10)
 		silentMember(t, f, "old", events.RoleSeats)
 		boot(t, f, "a", []byte(strings.Replace(shopDoc, "sales, runner: {echo: {}}", "sales, runner: {echo: {}}, placement: {node: a}", 1)),
-			func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return asked } })
+			func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return asked } })
 		f.Until(func() bool { return post(t.Context(), f.Op, "sales", "order") == nil })
 		if err := <-asked; err == nil || !strings.Contains(err.Error(), "node old runs an older build") {
 			t.Errorf("asked with %v", err)

@@ -10,11 +10,11 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const askTimeout, askTick = time.Minute, 5 * time.Second
@@ -43,19 +43,21 @@ roles:
 func (f *askFleet) start(id string, doc []byte) *hosted {
 	h := boot(f.t, f.Fleet, id, doc, func(g *node.Given) {
 		g.Config.Mailbox.AskTimeout, g.Config.Mailbox.Tick = askTimeout, askTick
-		g.Runner, g.Sandboxes = func(company.Role) turn.Runner { return f }, &f.sandboxes
+		g.Runner, g.Sandboxes = func(company.Role) runner.Runner { return f }, &f.sandboxes
 	})
 	f.Until(func() bool { return h.held() == 1 })
 	return h
 }
 
-// Run implements turn.Runner.
-func (f *askFleet) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*askFleet) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner.
+func (f *askFleet) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	switch req.Events[0].ID {
 	case "job":
 		return launcher{}.Run(ctx, req, calls)
 	case "usage limit":
-		return turn.Reply{}, &turn.WaitError{Until: time.Now().Add(time.Hour), Why: "a usage limit"}
+		return runner.Reply{}, &runner.WaitError{Until: time.Now().Add(time.Hour), Why: "a usage limit"}
 	}
 	return f.shop.Run(ctx, req, calls)
 }

@@ -19,12 +19,12 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/mail/attach"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const shopDeskDoc = frontDeskColleagues + `  - handle: support
@@ -78,7 +78,7 @@ func (d *shopDesk) start(doc []byte) {
 			g.Store = d.wrap(g.Store)
 		}
 		g.Hooks, g.Secrets.Dir, g.CallbackTransport, g.Config.Retention.Tick = newMemoryListener(), dir, d, 5*time.Second
-		g.Runner, g.API.Tokens = func(company.Role) turn.Runner { return d.frontDesk }, func() *graph.Tokens { return tokens }
+		g.Runner, g.API.Tokens = func(company.Role) runner.Runner { return d.frontDesk }, func() *graph.Tokens { return tokens }
 	})
 	d.Until(func() bool { return d.node.held() == 2 })
 }

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // quickShop is an MCP server that answers at once.
@@ -45,8 +45,10 @@ type buyer struct {
 	done         chan error
 }
 
-// Run implements turn.Runner.
-func (b *buyer) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*buyer) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner.
+func (b *buyer) Run(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 	var err error
 	for range 128 {
 		for name, took := range map[string]*[]time.Duration{"shop__stock": &b.stock, "shop__order": &b.order} {
@@ -58,7 +60,7 @@ func (b *buyer) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (turn
 		}
 	}
 	b.done <- err
-	return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+	return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 }
 
 // BenchmarkOutsideCall has an agent call a tool that only reads and one that reaches outside, which is put on record
@@ -71,7 +73,7 @@ func BenchmarkOutsideCall(b *testing.B) {
 			cfg := hostedConfig(b, "a", brokers(b).Server(0).NodeURL())
 			cfg.Stream.Replicas = replicas
 			node := hostNodeWith(b, cfg, []byte(doc), func(n *node.Node) {
-				n.Runner = func(company.Role) turn.Runner { return agent }
+				n.Runner = func(company.Role) runner.Runner { return agent }
 			})
 			awaitShares(b, time.Minute, []*hosted{node}, 1)
 			for n := 0; b.Loop(); n++ {

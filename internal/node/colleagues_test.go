@@ -12,9 +12,10 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // relay passes a door code on to the next seat with one tool, and notes the most codes that a seat's turn has read.
@@ -24,7 +25,9 @@ type relay struct {
 	most       map[string]int
 }
 
-func (r *relay) Run(ctx context.Context, req turn.Request, calls turn.Calls) (_ turn.Reply, err error) {
+func (*relay) Traits() runner.Traits { return runner.Traits{} }
+
+func (r *relay) Run(ctx context.Context, req runner.Request, calls runner.Calls) (_ runner.Reply, err error) {
 	mail, _ := json.Marshal(req.Events)
 	codes := slices.Compact(slices.Sorted(slices.Values(doorCodes.FindAllString(string(mail)+string(req.Memory()), -1))))
 	r.mu.Lock()
@@ -33,7 +36,7 @@ func (r *relay) Run(ctx context.Context, req turn.Request, calls turn.Calls) (_ 
 	if next := map[string]string{"support": "billing", "billing": "wiki", "wiki": "depot"}[req.Seat]; next != "" && req.Resume == nil {
 		_, err = calls.Call(ctx, "1", r.tool, fmt.Appendf(nil, r.args, next, doorCodes.Find(mail)))
 	}
-	return turn.Reply{JSON: []byte(`"ok"`)}, err
+	return runner.Reply{JSON: []byte(`"ok"`)}, err
 }
 
 func TestOnlyAColleagueThatSharesOnPurposeReadsTwoCustomers(t *testing.T) {
@@ -50,7 +53,7 @@ roles:
 		inBubble(t, tool, func(t *testing.T) {
 			f, agent := newFleet(t), &relay{tool: tool, args: args, most: map[string]int{}}
 			a := boot(t, f, "a", []byte(doc), func(g *node.Given) {
-				g.Runner = func(company.Role) turn.Runner { return agent }
+				g.Runner = func(company.Role) runner.Runner { return agent }
 				g.Config.Node.Roles = append(g.Config.Node.Roles, "data")
 			})
 			for _, customer := range []string{"1", "2"} {
@@ -112,22 +115,20 @@ roles:
 `
 		a := boot(t, newFleet(t), "a", []byte(doc), func(g *node.Given) { g.Runner = nil })
 		c, _ := company.Parse("", []byte(doc))
-		scoped := turn.Request{Baggage: events.Baggage{Scope: "sender:kim"}}
+		scoped := runner.Request{Baggage: events.Baggage{Scope: "sender:kim"}}
 		for _, role := range c.Roles[1:] {
-			runner := a.Runner(role)
-			_, told := runner.(interface {
-				Instructions(turn.Request) (model, text string)
-			}).Instructions(turn.Request{})
+			made := a.Runner(role)
+			_, told := made.Traits().Instructions(runner.Request{})
 			if !strings.Contains(told, `"company":"Acme"`) || !strings.Contains(told, `{"handle":"ada","title":"Owner","human":true}`) {
 				t.Errorf("%s is told: %s", role.Handle, told)
 			}
 			scoped.Seat = role.Handle
-			switch r := runner.(type) {
-			case turn.CLI:
+			switch r := made.(type) {
+			case program.CLI:
 				if r.Scope(scoped) == "" || !slices.Contains(r.ScopedKind.Program, "--ephemeral") || slices.Contains(r.Kind.Program, "--ephemeral") {
 					t.Errorf("it runs %q, and in a scope %q", r.Kind.Program, r.ScopedKind.Program)
 				}
-			case turn.ACP:
+			case program.ACP:
 				if r.Scope(scoped) == "" {
 					t.Error("an ACP agent does not learn of the scope")
 				}

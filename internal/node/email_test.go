@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (
@@ -58,7 +58,7 @@ func (m *mailroom) takeOver() {
 	os.WriteFile(filepath.Join(dir, "mailbox"), []byte(emailtest.Password), 0o600)
 	m.boots++
 	m.node = boot(m.t, m.Fleet, fmt.Sprint("n", m.boots), []byte(m.doc), func(g *node.Given) {
-		g.Secrets.Dir, g.EmailDial, g.Runner = dir, m.provider.Dial, func(company.Role) turn.Runner { return m.frontDesk }
+		g.Secrets.Dir, g.EmailDial, g.Runner = dir, m.provider.Dial, func(company.Role) runner.Runner { return m.frontDesk }
 	})
 	m.Until(func() bool { return m.node.held() == 2 })
 	m.Advance(time.Second)

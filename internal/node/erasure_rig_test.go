@@ -16,6 +16,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/streams"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
@@ -23,7 +24,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/mail/attach"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (
@@ -66,7 +66,7 @@ func newSagaShop(t *testing.T, concurrency int, scope string) *sagaShop {
 func (s *sagaShop) start(id, doc string) {
 	refund := tool.New("shop__refund", "Refunds.", true, func(context.Context, tool.Call, struct{ Order string }) (any, error) { return "refunded", nil })
 	s.nodes[id] = boot(s.t, s.Fleet, id, []byte(doc), func(g *node.Given) {
-		g.Store, g.Tools, g.Runner = steppingStore{g.Store, s}, []tool.Tool{refund}, func(company.Role) turn.Runner { return s }
+		g.Store, g.Tools, g.Runner = steppingStore{g.Store, s}, []tool.Tool{refund}, func(company.Role) runner.Runner { return s }
 	})
 }
 
@@ -107,8 +107,10 @@ func (w steppingStream) Append(ctx context.Context, write events.Write) (uint64,
 	return w.Stream.Append(ctx, write)
 }
 
-// Run implements turn.Runner. The first word of the mail says what to do with its text.
-func (s *sagaShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*sagaShop) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner. The first word of the mail says what to do with its text.
+func (s *sagaShop) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	var said []string
 	for _, e := range req.Events {
 		var data struct{ Text, Question string }
@@ -121,7 +123,7 @@ func (s *sagaShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) 
 	text := strings.Join(said, "; ")
 	call := func(name, args string, with ...any) { calls.Call(ctx, name, name, fmt.Appendf(nil, args, with...)) }
 	if req.Resume != nil || req.Events[0].Type == events.ReflectionDue {
-		return turn.Reply{JSON: []byte(`"done"`)}, nil
+		return runner.Reply{JSON: []byte(`"done"`)}, nil
 	}
 	call("remember", `{"text":%q}`, "Heard: "+text)
 	switch verb, rest, _ := strings.Cut(text, " "); verb {
@@ -146,7 +148,7 @@ func (s *sagaShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) 
 		call("recall", `{"query":"apples"}`)
 		call("shop__refund", `{"Order":"7"}`)
 	case "fail":
-		return turn.Reply{}, fmt.Errorf("cannot do %s", rest)
+		return runner.Reply{}, fmt.Errorf("cannot do %s", rest)
 	case "hang":
 		s.hanging.Add(1)
 		defer s.hanging.Add(-1)
@@ -156,7 +158,7 @@ func (s *sagaShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) 
 		}
 		call("remember", `{"text":%q}`, "Late: "+rest)
 	}
-	return turn.Reply{JSON: fmt.Appendf(nil, `{"text":%q}`, "Re: "+text)}, nil
+	return runner.Reply{JSON: fmt.Appendf(nil, `{"text":%q}`, "Re: "+text)}, nil
 }
 
 func (s *sagaShop) runs(id string) (n int) {

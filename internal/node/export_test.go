@@ -12,6 +12,8 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/toolserver"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -85,7 +87,9 @@ func (n *Node) OpenMail(ctx context.Context, handle string) (map[string]bool, er
 }
 
 // Writes is where the node keeps what agents write.
-func (n *Node) Writes() turn.Transcript { return n.apiDeps().Transcripts.(*transcript.Collector).Here }
+func (n *Node) Writes() program.Transcript {
+	return n.apiDeps().Transcripts.(*transcript.Collector).Here
+}
 
 // Worker is what runs the node's turns.
 func (n *Node) Worker() *turn.Worker { return n.apiDeps().Jobs.(jobAccess).host.Worker }
@@ -226,8 +230,8 @@ func (g *Given) WithProviders(env map[string]string, transport http.RoundTripper
 }
 
 // AddRunner adds the constructor of a kind of runner. It must be called from an init function.
-func AddRunner(key string, construct func(*Node, company.Role) turn.Runner) {
-	constructors[key] = func(r runners, role company.Role) turn.Runner { return construct(r.n, role) }
+func AddRunner(key string, construct func(*Node, company.Role) runner.Runner) {
+	constructors[key] = func(r runners, role company.Role) runner.Runner { return construct(r.n, role) }
 }
 
 // AdoptRestore is the step of a node's start that discards its copies of a log that was restored since.

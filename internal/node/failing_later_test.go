@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // behindStore has readers follow a replica that lacks what came last, if behind is set.
@@ -48,8 +48,10 @@ func (s behindStream) Follow(ctx context.Context, from uint64, filters []string,
 // failingRunner fails each turn.
 type failingRunner struct{}
 
-func (failingRunner) Run(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
-	return turn.Reply{}, errors.New("no such file")
+func (failingRunner) Traits() runner.Traits { return runner.Traits{} }
+
+func (failingRunner) Run(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
+	return runner.Reply{}, errors.New("no such file")
 }
 
 // TestFailingSeatIsFoundLater proves that a node which asks a replica too early for the seats that fail
@@ -60,7 +62,7 @@ func TestFailingSeatIsFoundLater(t *testing.T) {
 		var store *behindStore
 		f := newFleet(t)
 		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
-			g.Runner = func(company.Role) turn.Runner { return failingRunner{} }
+			g.Runner = func(company.Role) runner.Runner { return failingRunner{} }
 			store = &behindStore{Store: g.API.Log}
 			g.API.Log = store
 		})
@@ -95,7 +97,7 @@ func TestHolderKnowsItsCursors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		h := boot(t, f, "a", fleettest.Echoes(2, ""), func(g *node.Given) {
-			g.Runner = func(company.Role) turn.Runner { return failingRunner{} }
+			g.Runner = func(company.Role) runner.Runner { return failingRunner{} }
 		})
 		awaitShares(t, 30*time.Second, []*hosted{h}, 2)
 		seats, inboxes := []string{fleettest.SeatName(0), fleettest.SeatName(1)}, h.Deps().Inboxes

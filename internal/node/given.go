@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/gateway"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -35,7 +36,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/tracing"
 	"github.com/seat-tenure/tenure/internal/lib/watchdog"
 	"github.com/seat-tenure/tenure/internal/node/metrics"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // Given is what a node is assembled from. open takes it from the machine; package nodetest has the
@@ -94,10 +94,10 @@ type Given struct {
 	// Integrate runs a pass of an integration; nil: the program that the company names.
 	Integrate func(ctx context.Context, kind string, revision, epoch uint64) ([]events.PassFinding, error)
 
-	Parts  []component.Part               // what each seat has besides its inbox
-	Runner func(company.Role) turn.Runner // runs a seat's turns; nil: the programs that the company names
-	Prune  time.Duration                  // between two prunings of renewals; 0: retention.tick
-	Tools  []tool.Tool                    // that every agent has besides the built-in ones
+	Parts  []component.Part                 // what each seat has besides its inbox
+	Runner func(company.Role) runner.Runner // runs a seat's turns; nil: the programs that the company names
+	Prune  time.Duration                    // between two prunings of renewals; 0: retention.tick
+	Tools  []tool.Tool                      // that every agent has besides the built-in ones
 
 	// LockDigest identifies the data directory's lock, "" if nothing does. Predecessors are the dead processes that
 	// held that lock, and whose leases may be taken at once.

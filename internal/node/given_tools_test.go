@@ -8,19 +8,21 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // callerOf calls the tool of its name in each turn.
 type callerOf string
 
-func (name callerOf) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (callerOf) Traits() runner.Traits { return runner.Traits{} }
+
+func (name callerOf) Run(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 	result, err := calls.Call(ctx, "1", string(name), []byte(`{}`))
-	return turn.Reply{JSON: result}, err
+	return runner.Reply{JSON: result}, err
 }
 
 func TestASeatCallsAGivenTool(t *testing.T) {
@@ -33,7 +35,7 @@ func TestASeatCallsAGivenTool(t *testing.T) {
 			return 7, nil
 		})
 		boot(t, f, "a", nil, func(g *node.Given) {
-			g.Tools, g.Runner = []tool.Tool{stock}, func(company.Role) turn.Runner { return callerOf("stock") }
+			g.Tools, g.Runner = []tool.Tool{stock}, func(company.Role) runner.Runner { return callerOf("stock") }
 		})
 		if err := post(t.Context(), f.Op, "x", "m-1"); err != nil {
 			t.Fatal(err)

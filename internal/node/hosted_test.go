@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
@@ -20,7 +21,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 	"github.com/seat-tenure/tenure/internal/node/metrics"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // onlyInFull leaves a test to `make ci-full ONLY=cases` that the stage of `make ci` has no time
@@ -55,7 +55,7 @@ func boot(t *testing.T, f *seattest.Fleet, id string, doc []byte, change func(*n
 	h.twin = nodetest.Start(t.Context(), f, id, func(n *nodetest.Node, g *node.Given) {
 		g.Log, g.Company = logInto(h.logs), document(doc)
 		g.API, g.Metrics = memoryAPI(t, n.Conn), metrics.New("")
-		g.Runner = func(company.Role) turn.Runner { return turn.Echo{Delay: 200 * time.Millisecond} }
+		g.Runner = func(company.Role) runner.Runner { return runner.Echo{Delay: 200 * time.Millisecond} }
 		if change != nil {
 			change(g)
 		}

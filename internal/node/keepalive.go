@@ -3,18 +3,19 @@ package node
 import (
 	"reflect"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // keptIfAsked returns the runner of an exec role, which keeps its program if the role has keep_alive.
-func (r runners) keptIfAsked(role company.Role, program turn.Exec) turn.Runner {
-	program = r.n.inSlots(role, program)
+func (r runners) keptIfAsked(role company.Role, exec program.Exec) runner.Runner {
+	exec = r.n.inSlots(role, exec)
 	if role.Runner.Exec.KeepAlive == 0 {
-		return program
+		return exec
 	}
-	return turn.KeptExec{
-		Exec: program, KeepAlive: role.Runner.Exec.KeepAlive, Acts: role.Runner.Acts, Programs: r.n.inboxes.Programs,
+	return program.KeptExec{
+		Exec: exec, KeepAlive: role.Runner.Exec.KeepAlive, Acts: role.Runner.Acts, Programs: &r.n.programs,
 		Multiplex: role.Runner.Exec.Multiplex,
 		Current: perRevision(r.n, func(c company.Company) bool {
 			now, _ := c.Role(role.Handle)
@@ -25,7 +26,7 @@ func (r runners) keptIfAsked(role company.Role, program turn.Exec) turn.Runner {
 }
 
 // inSlots gives each running turn of the role folders of its own.
-func (n *Node) inSlots(role company.Role, program turn.Exec) turn.Exec {
-	program.Concurrency, program.Slots = role.MaxTurns(), n.inboxes.Programs
-	return program
+func (n *Node) inSlots(role company.Role, exec program.Exec) program.Exec {
+	exec.Concurrency, exec.Slots = role.MaxTurns(), &n.programs
+	return exec
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -16,17 +17,18 @@ import (
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // stuck is a runner that says when a turn begins, and then never ends it.
-type stuck chan turn.Request
+type stuck chan runner.Request
 
-// Run implements turn.Runner.
-func (s stuck) Run(ctx context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+func (stuck) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner.
+func (s stuck) Run(ctx context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 	s <- req
 	<-ctx.Done()
-	return turn.Reply{}, context.Cause(ctx)
+	return runner.Reply{}, context.Cause(ctx)
 }
 
 // mailTo sends mail to a seat, as somebody who is no node.
@@ -62,7 +64,7 @@ func TestCase25NodeDiesInTheHandler(t *testing.T) {
 		f, doc, worker := newFleet(t), fleettest.Echoes(1, ""), fleettest.SeatName(0)
 		for n := range 25 {
 			began := make(stuck)
-			h := boot(t, f, "a", doc, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return began } })
+			h := boot(t, f, "a", doc, func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return began } })
 			if n == 0 {
 				mailTo(t, f, worker, "deadly")
 			}

@@ -9,21 +9,23 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 type failsFirst struct{ runs atomic.Int32 }
 
-func (r *failsFirst) Run(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+func (*failsFirst) Traits() runner.Traits { return runner.Traits{} }
+
+func (r *failsFirst) Run(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 	if r.runs.Add(1) == 1 {
-		return turn.Reply{}, errors.New("not yet")
+		return runner.Reply{}, errors.New("not yet")
 	}
 
-	return turn.Reply{JSON: []byte(`{}`)}, nil
+	return runner.Reply{JSON: []byte(`{}`)}, nil
 }
 
 // The cursor is written after the completion. Meanwhile, no node may say that the mail failed and is not tried again.
@@ -31,8 +33,8 @@ func TestCompletedRetryLeavesNoLastError(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		runner := &failsFirst{}
-		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return runner } })
+		agent := &failsFirst{}
+		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return agent } })
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
 		b := boot(t, f, "b", nil, nil)
 		f.Advance(10 * time.Second)
@@ -46,7 +48,7 @@ func TestCompletedRetryLeavesNoLastError(t *testing.T) {
 		f.Advance(100 * time.Millisecond)
 		b.wantAnswer(t, lastError, 200, `"WAITING"`)
 
-		f.Until(func() bool { return runner.runs.Load() == 2 })
+		f.Until(func() bool { return agent.runs.Load() == 2 })
 		f.Advance(100 * time.Millisecond)
 		a.wantAnswer(t, lastError, 200, `"NONE"`)
 		b.wantAnswer(t, lastError, 200, `"NONE"`)

@@ -10,10 +10,10 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // absorbedSeat has node a run the seat "desk" with that concurrency, and one mail in each of five conversations, the first
@@ -21,7 +21,7 @@ import (
 func absorbedSeat(t *testing.T, concurrency int) (f *seattest.Fleet, a, b *hosted) {
 	t.Helper()
 	f = newFleet(t)
-	works := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return absorbed{} } }
+	works := func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return absorbed{} } }
 	doc := fmt.Appendf(nil, "company: {name: Acme}\nroles:\n  - {handle: desk, title: Clerk, kind: agent, concurrency: %d, runner: {echo: {}}}\n", concurrency)
 	a = boot(t, f, "a", doc, works)
 	awaitShares(t, time.Minute, []*hosted{a}, 1)

@@ -5,21 +5,23 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/projections"
 )
 
 // longWinded replies with more than the views keep.
 type longWinded struct{}
 
-func (longWinded) Run(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
-	return turn.Reply{JSON: []byte(`"` + strings.Repeat("x", projections.MaxReply) + `END"`)}, nil
+func (longWinded) Traits() runner.Traits { return runner.Traits{} }
+
+func (longWinded) Run(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
+	return runner.Reply{JSON: []byte(`"` + strings.Repeat("x", projections.MaxReply) + `END"`)}, nil
 }
 
 func TestCallersGetALongReply(t *testing.T) {
-	with := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return longWinded{} } }
+	with := func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return longWinded{} } }
 	whileWatched(t, narratorDoc, with, func(t *testing.T, w *watched) {
 		for _, c := range []struct{ id, line, body string }{
 			{"m", "POST /seats/support/mail?wait=1m", `{}`},

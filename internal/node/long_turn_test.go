@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // thorough is an agent that tells another seat about its job, and then works on it for minutes.
@@ -19,18 +19,20 @@ type thorough struct{}
 
 const jobTakes = 4 * time.Minute
 
-// Run implements turn.Runner.
-func (thorough) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
-	done := turn.Reply{JSON: json.RawMessage(`"done"`)}
+func (thorough) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner.
+func (thorough) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
+	done := runner.Reply{JSON: json.RawMessage(`"done"`)}
 	if req.Events[0].ID != "job" {
 		return done, nil
 	}
 	if _, err := calls.Call(ctx, "1", "send", json.RawMessage(`{"to":"`+fleettest.SeatName(1)+`","data":{}}`)); err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 	select {
 	case <-ctx.Done():
-		return turn.Reply{}, context.Cause(ctx)
+		return runner.Reply{}, context.Cause(ctx)
 	case <-time.After(jobTakes):
 		return done, nil
 	}
@@ -74,7 +76,7 @@ func TestRunningTurnsEndFirst(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFleet(t)
-				agents := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return thorough{} } }
+				agents := func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return thorough{} } }
 				a := boot(t, f, "a", fleettest.Echoes(2, ""), agents)
 				awaitShares(t, time.Minute, []*hosted{a}, 2)
 				mailTo(t, f, seat, "job")

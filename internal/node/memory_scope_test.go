@@ -17,13 +17,13 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/mail/intake"
 	"github.com/seat-tenure/tenure/internal/mail/preview"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 var doorCodes = regexp.MustCompile(`door code \d`)
@@ -34,14 +34,16 @@ type gossip struct {
 	remembered sync.Map // the seats and mail types whose turns found a code in memory
 }
 
-func (g *gossip) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*gossip) Traits() runner.Traits { return runner.Traits{} }
+
+func (g *gossip) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	mail, _ := json.Marshal(req.Events)
 	recalled, _ := calls.Call(ctx, "1", "recall", []byte(`{"query":"door code","limit":20}`))
 	codes := slices.Compact(doorCodes.FindAllString(string(slices.Concat(mail, req.Memory(), recalled)), -1))
 	first := req.Events[0]
 	if len(codes) != 1 {
 		g.t.Errorf("a turn of %s on %s reads %q", req.Seat, mail, codes)
-		return turn.Reply{JSON: []byte(`{}`)}, nil
+		return runner.Reply{JSON: []byte(`{}`)}, nil
 	}
 	for _, piece := range strings.SplitAfter(codes[0], " ") {
 		preview.From(ctx).Text(piece)
@@ -56,7 +58,7 @@ func (g *gossip) Run(ctx context.Context, req turn.Request, calls turn.Calls) (t
 	case strings.HasPrefix(first.ID, "ask"):
 		_, err = calls.Call(ctx, "3", "ask", fmt.Appendf(nil, `{"to":"depot","question":%q}`, codes[0]))
 	}
-	return turn.Reply{JSON: fmt.Appendf(nil, "%q", codes[0])}, err
+	return runner.Reply{JSON: fmt.Appendf(nil, "%q", codes[0])}, err
 }
 
 // watch fails the test if the previews of a mail have another code than its customer's. It reports whether they had any.
@@ -86,7 +88,7 @@ roles:
   - {handle: support, runner: {exec: [agent]}, learning: {by: runner}, memory: {scope: sender}}
   - {handle: depot, runner: {exec: [agent]}, memory: {scope: conversation}}
 `)
-		with := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return agent } }
+		with := func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return agent } }
 		a, b := boot(t, f, "a", doc, with), boot(t, f, "b", nil, with)
 		nodes := []*hosted{a, b, boot(t, f, "c", nil, with)}
 		var watchers sync.WaitGroup

@@ -12,21 +12,23 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // offers keeps which skills the agents of seats were offered last.
 type offers struct{ bySeat sync.Map }
 
-func (o *offers) Run(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+func (*offers) Traits() runner.Traits { return runner.Traits{} }
+
+func (o *offers) Run(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 	var memory struct{ Skills json.RawMessage }
 	err := json.Unmarshal(req.Memory(), &memory)
 	o.bySeat.Store(req.Seat, string(memory.Skills))
-	return turn.Reply{JSON: json.RawMessage(`{}`)}, err
+	return runner.Reply{JSON: json.RawMessage(`{}`)}, err
 }
 
 // TestSkillReachesOtherSeats: three seats on two nodes have learned the same skill, so it is proposed. A
@@ -40,7 +42,7 @@ func TestSkillReachesOtherSeats(t *testing.T) {
 		for _, seat := range []string{"a1", "a2", "b1", "b2", "c1"} {
 			doc += fmt.Sprintf("  - {handle: %s, placement: {node: %.1s}, runner: {echo: {}}}\n", seat, seat)
 		}
-		listens := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return offered } }
+		listens := func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return offered } }
 		a, b, c := boot(t, f, "a", []byte(doc), listens), boot(t, f, "b", nil, listens), boot(t, f, "c", nil, listens)
 		awaitShares(t, time.Minute, []*hosted{a, b, c}, 2, 2, 1)
 		const learned = `{"name":"deploy","body":"Ask ops.\nThen deploy.","reason":"it broke once"}`

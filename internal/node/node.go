@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/config/secret"
@@ -46,6 +47,7 @@ type Node struct {
 	foreign  *foreign
 	roster   *roster.Keeper
 	inboxes  *turn.Inboxes
+	programs program.Programs
 	pauses   *turn.Pauses
 	host     *seat.Host
 	duties   *duty.Runner

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
@@ -23,7 +24,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const noticeShopDoc = `company: {name: Shop, url: "https://tenure.shop.example", notices_from: desk}
@@ -103,15 +103,17 @@ func (s *noticeShop) restart(id string) {
 	})
 	node := boot(s.t, s.Fleet, id, []byte(noticeShopDoc), func(g *node.Given) {
 		g.Hooks, g.Secrets.Dir, g.Config.Slack.URL, g.SlackTransport = newMemoryListener(), dir, slacktest.URL, s.slack
-		g.EmailDial, g.Tools, g.Runner = s.provider.Dial, []tool.Tool{refund, lookup, notes}, func(company.Role) turn.Runner { return s }
+		g.EmailDial, g.Tools, g.Runner = s.provider.Dial, []tool.Tool{refund, lookup, notes}, func(company.Role) runner.Runner { return s }
 	})
 	s.nodes[id], s.booted = node, append(s.booted, node)
 	s.Until(func() bool { return node.held() == 1 })
 	s.Advance(time.Second)
 }
 
-// Run implements turn.Runner. The seat refunds asks for the refund that the mail names, or else asks ada.
-func (s *noticeShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*noticeShop) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner. The seat refunds asks for the refund that the mail names, or else asks ada.
+func (s *noticeShop) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	if req.Seat == "desk" || req.Resume != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -120,7 +122,7 @@ func (s *noticeShop) Run(ctx context.Context, req turn.Request, calls turn.Calls
 		} else {
 			s.resumes = append(s.resumes, string(req.Events[0].Data))
 		}
-		return turn.Reply{JSON: []byte(`""`)}, nil
+		return runner.Reply{JSON: []byte(`""`)}, nil
 	}
 	var data struct{ Text string }
 	json.Unmarshal(req.Events[0].Data, &data)
@@ -131,7 +133,7 @@ func (s *noticeShop) Run(ctx context.Context, req turn.Request, calls turn.Calls
 	} else if data.Text == "Ask" {
 		calls.Call(ctx, "1", "ask", []byte(`{"to":"ada","question":"Which size?"}`))
 	}
-	return turn.Reply{JSON: []byte(`{"text":"It arrived broken."}`)}, nil
+	return runner.Reply{JSON: []byte(`{"text":"It arrived broken."}`)}, nil
 }
 
 func (s *noticeShop) customerWrites(conversation, text string) {

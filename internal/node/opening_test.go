@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // knowing is what a seat's agent knew in a turn.
@@ -22,14 +22,16 @@ type knowing struct {
 // recaller reports its opening, and what the memory's tool finds.
 type recaller chan knowing
 
-func (r recaller) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (recaller) Traits() runner.Traits { return runner.Traits{} }
+
+func (r recaller) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	found, err := calls.Call(ctx, "1", "recall", json.RawMessage(`{"query":"boat"}`))
 	if err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 
 	r <- knowing{string(req.Memory()), string(found)}
-	return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+	return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 }
 
 // TestARoleWithoutAnOpening: its turns are remembered, found by its tools and reflected on, but no turn begins with them.
@@ -40,7 +42,7 @@ func TestARoleWithoutAnOpening(t *testing.T) {
 			f := newFleet(t)
 			agent := make(recaller, 10)
 			doc := "company: {name: Acme}\nroles: [{handle: writer, learning: {by: runner}, runner: {exec: [agent]" + keys + "}}]"
-			a := boot(t, f, "a", []byte(doc), func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return agent } })
+			a := boot(t, f, "a", []byte(doc), func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return agent } })
 			awaitShares(t, time.Minute, []*hosted{a}, 1)
 			ask := func(id string) knowing {
 				mail := events.Mail{Handle: "writer", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Time: time.Now(), Conversation: "c", Data: []byte(`"Where is the boat?"`)}

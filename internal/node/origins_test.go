@@ -9,18 +9,20 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // eventsMirror replies with the events of its turn.
 type eventsMirror struct{}
 
-func (eventsMirror) Run(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+func (eventsMirror) Traits() runner.Traits { return runner.Traits{} }
+
+func (eventsMirror) Run(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 	reply, err := json.Marshal(req.Events)
-	return turn.Reply{JSON: reply}, err
+	return runner.Reply{JSON: reply}, err
 }
 
 func TestMailKeepsItsOrigin(t *testing.T) {
@@ -28,7 +30,7 @@ func TestMailKeepsItsOrigin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
-			g.Runner = func(company.Role) turn.Runner { return eventsMirror{} }
+			g.Runner = func(company.Role) runner.Runner { return eventsMirror{} }
 		})
 		h.wantAnswer(t, `mutation{sendMessage(handle:"s000",id:"api",type:"task_assigned",data:1,sender:{handle:"ada"},wait:"PT1M"){completion{reply}}}`,
 			200, `"sender":"ada","actor":"ops"}`)

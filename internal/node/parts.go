@@ -36,6 +36,7 @@ func (n *Node) assembleSeats(ctx context.Context) {
 		RunsSeats: slices.Contains(n.Config.Node.Roles, events.RoleSeats), Protocol: seat.Protocol, Local: n.local(), DeadOwners: n.deadOwners(),
 	}
 	n.inboxes = turn.NewInboxes(worker, n.mail, n.Started, n.Log)
+	n.inboxes.Programs = &n.programs
 	n.inboxes.Watch = n.Watchdog.Watch
 	n.pauses = &turn.Pauses{Inboxes: n.inboxes, View: n.Views.View}
 	n.inboxes.Holds = n.pauses.Since

@@ -14,11 +14,11 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel/slack"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // rejectWhile makes revisions fail to apply while broken is set.
@@ -61,7 +61,7 @@ func TestNodeThatCannotApplySheds(t *testing.T) {
 		a := boot(t, f, "a", fleettest.Echoes(4, ""), func(g *node.Given) {
 			rejectWhile(&broken)(g)
 			g.Hooks = newMemoryListener()
-			g.Runner = func(company.Role) turn.Runner { return turn.Echo{Delay: time.Hour} }
+			g.Runner = func(company.Role) runner.Runner { return runner.Echo{Delay: time.Hour} }
 		})
 		b := boot(t, f, "b", nil, nil)
 		both := []*hosted{a, b}
@@ -167,7 +167,7 @@ func TestIsolatedNodeWaitsForNoChannel(t *testing.T) {
 		var broken atomic.Bool
 		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
 			rejectWhile(&broken)(g)
-			g.Runner = func(company.Role) turn.Runner { return &frontDesk{} }
+			g.Runner = func(company.Role) runner.Runner { return &frontDesk{} }
 		})
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
 		broken.Store(true)

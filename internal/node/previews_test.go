@@ -24,12 +24,12 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/mail/intake"
 	"github.com/seat-tenure/tenure/internal/mail/preview"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // eventStream is a response of server-sent events.
@@ -110,7 +110,9 @@ func (s *eventStream) story() string {
 // narrator does what the words of its mail say, a tenth of a second apart, and writes those that are no order.
 type narrator struct{}
 
-func (narrator) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (narrator) Traits() runner.Traits { return runner.Traits{} }
+
+func (narrator) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	var script string
 	if json.Unmarshal(req.Events[0].Data, &script) != nil {
 		script = "Resumed."
@@ -123,9 +125,9 @@ func (narrator) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tu
 		case word == "SEND":
 			calls.Call(ctx, "2", "send", []byte(`{"to":"store","data":""}`))
 		case word == "FAIL" && req.Attempt == 1:
-			return turn.Reply{}, errors.New("the agent fails")
+			return runner.Reply{}, errors.New("the agent fails")
 		case word == "CAP":
-			return turn.Reply{}, &meter.NoRoomError{Why: "the cap of support", Retry: time.Hour}
+			return runner.Reply{}, &meter.NoRoomError{Why: "the cap of support", Retry: time.Hour}
 		case word == "HANG" && req.Attempt == 1:
 			pause = 2 * time.Minute
 		case word != strings.ToUpper(word):
@@ -134,10 +136,10 @@ func (narrator) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tu
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
-			return turn.Reply{}, context.Cause(ctx)
+			return runner.Reply{}, context.Cause(ctx)
 		}
 	}
-	return turn.Reply{JSON: []byte(`"done"`)}, nil
+	return runner.Reply{JSON: []byte(`"done"`)}, nil
 }
 
 const narratorDoc = `company: {name: Acme}
@@ -158,7 +160,7 @@ func whileWatched(t *testing.T, doc string, with func(*node.Given), test func(*t
 	synctest.Test(t, func(t *testing.T) {
 		w := &watched{Fleet: newFleet(t), with: with}
 		if with == nil {
-			w.with = func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return narrator{} } }
+			w.with = func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return narrator{} } }
 		}
 		w.holder = boot(t, w.Fleet, "holder", []byte(doc), w.with)
 		w.front = boot(t, w.Fleet, "front", nil, func(g *node.Given) {
@@ -244,7 +246,7 @@ func TestPreviewsEndWithTheToken(t *testing.T) {
 	}
 	allow(memoryToken)
 	whileWatched(t, narratorDoc, func(g *node.Given) {
-		g.Runner, g.API.Tokens = func(company.Role) turn.Runner { return narrator{} }, tokens.Load
+		g.Runner, g.API.Tokens = func(company.Role) runner.Runner { return narrator{} }, tokens.Load
 	}, func(t *testing.T, w *watched) {
 		s := w.holder.stream(t, streamMail, "m", `"One HANG Two"`).expect(acceptedEvent, "text .*")
 		allow(frontDeskReader)
@@ -385,7 +387,7 @@ func TestBelowLevelThreeTurnsAreWatchedAndNotRecorded(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := twoSeatFleet(t)
-		d := &frontDesk{t: t, node: boot(t, f, "a", nil, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return narrator{} } })}
+		d := &frontDesk{t: t, node: boot(t, f, "a", nil, func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return narrator{} } })}
 		f.Until(func() bool { return d.node.held() > 0 })
 		if got := d.node.stream(t, "POST /seats/"+d.node.Host().Held()[0]+"/mail?stream=true", "m", `"Hello"`).story(); got != "[accepted]Hello[completion]" {
 			t.Errorf("got %s", got)

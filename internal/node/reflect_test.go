@@ -14,17 +14,19 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
 // learner keeps a note when its seat looks back, and does nothing else.
 type learner struct{}
 
-func (learner) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
-	reply := turn.Reply{JSON: json.RawMessage(`{}`)}
+func (learner) Traits() runner.Traits { return runner.Traits{} }
+
+func (learner) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
+	reply := runner.Reply{JSON: json.RawMessage(`{}`)}
 	if req.Events[0].Type != events.ReflectionDue {
 		return reply, nil
 	}
@@ -97,7 +99,7 @@ func TestM9ModelLearnsFromTurns(t *testing.T) {
 		model := &scriptedModel{says: []string{calls("remember", `{"text":"Ada likes short answers."}`), `{"content":"I kept a note."}`}}
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {exec: [agent]}}\n")
 		a := boot(t, f, "a", doc, func(g *node.Given) {
-			g.Runner = func(company.Role) turn.Runner { return learner{} }
+			g.Runner = func(company.Role) runner.Runner { return learner{} }
 			g.Chat = model.chat()
 		})
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
@@ -137,7 +139,7 @@ func TestM9ModelMakesWay(t *testing.T) {
 		f := newFleet(t)
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {exec: [agent], acts_outside: true}}\n")
 		a := boot(t, f, "a", doc, func(g *node.Given) {
-			g.Runner = func(company.Role) turn.Runner { return learner{} }
+			g.Runner = func(company.Role) runner.Runner { return learner{} }
 			g.Chat = (&scriptedModel{}).chat()
 			g.Chat.Client.Transport = slow{}
 		})
@@ -181,7 +183,7 @@ func TestM9SeatLearnsFromItsTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {exec: [agent]}, learning: {by: runner}}\n")
-		a := boot(t, f, "a", doc, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return learner{} } })
+		a := boot(t, f, "a", doc, func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return learner{} } })
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
 		if _, err := f.Op.Send(t.Context(), events.Mail{Handle: "writer", Mailbox: events.Inbox, ID: "e1", Type: events.TaskAssigned, Time: time.Now(), Sender: "ada", Data: []byte(`"Shorter, please."`)}); err != nil {
 			t.Fatal(err)
@@ -198,9 +200,11 @@ func TestM9SeatLearnsFromItsTurns(t *testing.T) {
 // busy says that each turn took five tools.
 type busy struct{}
 
-func (busy) Run(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
-	did := turn.Did{Tools: []string{"browse", "build", "fetch", "test", "upload"}}
-	return turn.Reply{JSON: json.RawMessage(`{}`), Did: did}, nil
+func (busy) Traits() runner.Traits { return runner.Traits{} }
+
+func (busy) Run(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
+	did := runner.Did{Tools: []string{"browse", "build", "fetch", "test", "upload"}}
+	return runner.Reply{JSON: json.RawMessage(`{}`), Did: did}, nil
 }
 
 // TestRecurringWorkIsShown: without a model, people see for what a seat could have a skill.
@@ -209,7 +213,7 @@ func TestRecurringWorkIsShown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {exec: [agent]}}\n")
-		a := boot(t, f, "a", doc, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return busy{} } })
+		a := boot(t, f, "a", doc, func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return busy{} } })
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
 		for _, id := range []string{"e1", "e2", "e3"} {
 			if _, err := f.Op.Send(t.Context(), events.Mail{Handle: "writer", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Time: time.Now(), Data: []byte(`"Publish the release notes."`)}); err != nil {

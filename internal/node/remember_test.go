@@ -15,10 +15,10 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
@@ -29,8 +29,10 @@ type clerk struct {
 	stored map[string]bool // what the seat had acknowledged; guarded by mu
 }
 
-// Run implements turn.Runner.
-func (c *clerk) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*clerk) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner.
+func (c *clerk) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	id := req.Events[0].ID
 	row, _, _ := strings.Cut(id, ".")
 	err := c.keep(ctx, calls, "remember", "a note of "+id, fmt.Sprintf(`{"text":"a note of %s"}`, id))
@@ -39,10 +41,10 @@ func (c *clerk) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tu
 	case <-time.After(200 * time.Millisecond):
 	}
 	err = errors.Join(err, c.keep(ctx, calls, "person", "met in "+id, fmt.Sprintf(`{"handle":%q,"learned":"met in %s"}`, row, id)))
-	return turn.Reply{JSON: json.RawMessage(`"noted"`)}, err
+	return runner.Reply{JSON: json.RawMessage(`"noted"`)}, err
 }
 
-func (c *clerk) keep(ctx context.Context, calls turn.Calls, tool, fact, args string) error {
+func (c *clerk) keep(ctx context.Context, calls runner.Calls, tool, fact, args string) error {
 	var answer struct{ State string }
 	raw, err := calls.Call(ctx, fact, tool, json.RawMessage(args))
 	if err == nil {
@@ -75,7 +77,7 @@ func TestMemoryOfAMovingSeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, doc, seat, agent := newFleet(t), fleettest.Echoes(1, ""), fleettest.SeatName(0), &clerk{stored: map[string]bool{}}
 		start := func(id string) *hosted {
-			h := boot(t, f, id, doc, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return agent } })
+			h := boot(t, f, id, doc, func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return agent } })
 			h.twin.Conn.Faults.Delay(3 * time.Millisecond) // so that a kill finds writes on their way
 			return h
 		}

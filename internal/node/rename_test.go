@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -26,21 +26,23 @@ func renamed(n int, name string) []byte {
 // worker is the runner of every seat, and notes the turns that it is given, by event.
 type worker struct {
 	mu    sync.Mutex
-	given map[string][]turn.Request // guarded by mu
+	given map[string][]runner.Request // guarded by mu
 }
 
-// Run implements turn.Runner.
-func (w *worker) Run(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+func (*worker) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner.
+func (w *worker) Run(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, e := range req.Events {
 		w.given[e.ID] = append(w.given[e.ID], req)
 	}
-	return turn.Reply{JSON: []byte(`{}`)}, nil
+	return runner.Reply{JSON: []byte(`{}`)}, nil
 }
 
 // on lists the turns on that event.
-func (w *worker) on(id string) []turn.Request {
+func (w *worker) on(id string) []runner.Request {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.given[id]
@@ -87,8 +89,8 @@ func TestCompanyIsRenamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const seats, name = 4, "Acme Holding"
 		f := newFleet(t)
-		work := &worker{given: map[string][]turn.Request{}}
-		working := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return work } }
+		work := &worker{given: map[string][]runner.Request{}}
+		working := func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return work } }
 		nodes := []*hosted{boot(t, f, "a", fleettest.Echoes(seats+1, ""), working), boot(t, f, "b", nil, working)}
 		a := nodes[0]
 		fleettest.Eventually(t, 30*time.Second, "all seats are held", func() bool { return admitting(nodes) == seats+1 })

@@ -15,12 +15,12 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (
@@ -64,7 +64,7 @@ func (s *userShop) start(doc []byte) {
 		g.Config.Node.Roles = append(slices.Clip(g.Config.Node.Roles), "data")
 		g.Config.Mailbox.AskTimeout, g.Config.Mailbox.Tick = 30*time.Second, 10*time.Second
 		g.Hooks, g.Secrets.Dir, g.Config.Slack.URL, g.SlackTransport = newMemoryListener(), dir, slacktest.URL, s.slack
-		g.Runner, g.API.Tokens = func(company.Role) turn.Runner { return s }, func() *graph.Tokens { return tokens }
+		g.Runner, g.API.Tokens = func(company.Role) runner.Runner { return s }, func() *graph.Tokens { return tokens }
 		g.Tools = []tool.Tool{s.tool("shop__orders"), s.tool("shop__refund")}
 	})
 	s.Until(func() bool { return s.node.held() == 2 })
@@ -81,12 +81,12 @@ func (s *userShop) tool(name string) tool.Tool {
 }
 
 // Rewords lets a repeated request join the job that has it.
-func (*userShop) Rewords() bool { return true }
+func (*userShop) Traits() runner.Traits { return runner.Traits{UsesModel: true} }
 
-// Run implements turn.Runner. Every turn reads the orders, and then does what the first word of its mail says.
-func (s *userShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+// Run implements runner.Runner. Every turn reads the orders, and then does what the first word of its mail says.
+func (s *userShop) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	if req.Events[0].Type == events.ReflectionDue {
-		return turn.Reply{JSON: []byte(`"done"`)}, nil
+		return runner.Reply{JSON: []byte(`"done"`)}, nil
 	}
 	call := func(name, args string, with ...any) (json.RawMessage, error) {
 		return calls.Call(ctx, name, name, fmt.Appendf(nil, args, with...))
@@ -114,11 +114,11 @@ func (s *userShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) 
 	case "refund":
 		call("shop__refund", `{}`)
 	}
-	return turn.Reply{JSON: []byte(`{"text":"done"}`)}, nil
+	return runner.Reply{JSON: []byte(`{"text":"done"}`)}, nil
 }
 
 // expect lets the fleet work, checks what the shop has seen since the last time, and returns those turns.
-func (s *userShop) expect(want string) []turn.Request {
+func (s *userShop) expect(want string) []runner.Request {
 	s.t.Helper()
 	s.Advance(5 * time.Second)
 	s.mu.Lock()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -19,7 +20,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/history/backup"
 	"github.com/seat-tenure/tenure/internal/lib/objectstore/objectstest"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // slowSearch delays the reads of TURNS, and so an erasure's search as a large log does.
@@ -86,7 +86,7 @@ func (s *sagaShop) startSlowly(searched time.Time) {
 		s.nodes[id] = boot(s.t, s.Fleet, id, []byte(s.doc), func(g *node.Given) {
 			g.Store = slowSearch{steppingStore{g.Store, s}, searched}
 			g.Tools = []tool.Tool{refund}
-			g.Runner = func(company.Role) turn.Runner { return s }
+			g.Runner = func(company.Role) runner.Runner { return s }
 		})
 	}
 }

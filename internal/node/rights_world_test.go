@@ -19,10 +19,10 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // Whatever belongs to another seat than shop has "hidden" in it. Whatever belongs to shop, but not to its send tokens or
@@ -57,7 +57,7 @@ type rightsWorld struct {
 	tokens atomic.Pointer[graph.Tokens]
 
 	mu    sync.Mutex
-	turns []turn.Request
+	turns []runner.Request
 }
 
 func inRightsWorld(t *testing.T, test func(*testing.T, *rightsWorld)) {
@@ -68,7 +68,7 @@ func inRightsWorld(t *testing.T, test func(*testing.T, *rightsWorld)) {
 		secrets := t.TempDir()
 		os.WriteFile(filepath.Join(secrets, "signing"), []byte("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"), 0o600)
 		w.node = boot(t, w.Fleet, "n1", []byte(rightsDoc), func(g *node.Given) {
-			g.Runner, g.API.Tokens, g.Secrets.Dir = func(company.Role) turn.Runner { return w }, w.tokens.Load, secrets
+			g.Runner, g.API.Tokens, g.Secrets.Dir = func(company.Role) runner.Runner { return w }, w.tokens.Load, secrets
 		})
 		w.Until(func() bool { return w.node.held() == 3 })
 		deps := w.node.Deps()
@@ -100,8 +100,10 @@ func (w *rightsWorld) setTokens(lines map[string]string) {
 	w.tokens.Store(tokens)
 }
 
-// Run implements turn.Runner. The agent does what the first word of its mail says.
-func (w *rightsWorld) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*rightsWorld) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner. The agent does what the first word of its mail says.
+func (w *rightsWorld) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	w.mu.Lock()
 	w.turns = append(w.turns, req)
 	w.mu.Unlock()
@@ -117,11 +119,11 @@ func (w *rightsWorld) Run(ctx context.Context, req turn.Request, calls turn.Call
 	case "send":
 		calls.Call(ctx, "1", "send", []byte(`{"to":"store","data":1}`))
 	}
-	return turn.Reply{JSON: fmt.Appendf(nil, `"re: %s"`, text)}, nil
+	return runner.Reply{JSON: fmt.Appendf(nil, `"re: %s"`, text)}, nil
 }
 
 // lastTrigger returns the mail of the newest turn.
-func (w *rightsWorld) lastTrigger() turn.TriggerEvent {
+func (w *rightsWorld) lastTrigger() runner.TriggerEvent {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.turns[len(w.turns)-1].Events[0]

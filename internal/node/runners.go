@@ -5,6 +5,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/agent/runner/service"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -12,7 +15,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/internal/memory"
 	"github.com/seat-tenure/tenure/internal/node/transcript"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // runners makes what runs the turns of seats.
@@ -25,7 +27,7 @@ type runners struct {
 }
 
 // constructors make the runners of each kind, by the kind's key in package runners.
-var constructors = map[string]func(runners, company.Role) turn.Runner{
+var constructors = map[string]func(runners, company.Role) runner.Runner{
 	"exec":    runners.execRunner,
 	"agent":   runners.cliRunner,
 	"cli":     runners.cliRunner,
@@ -33,66 +35,66 @@ var constructors = map[string]func(runners, company.Role) turn.Runner{
 	"service": runners.serviceRunner,
 	"sandbox": runners.sandboxRunner,
 	"model":   runners.modelRunner,
-	"echo":    func(runners, company.Role) turn.Runner { return turn.Echo{} },
+	"echo":    func(runners, company.Role) runner.Runner { return runner.Echo{} },
 }
 
 // of returns what runs the turns of a seat, as the company says.
-func (r runners) of(role company.Role) turn.Runner {
+func (r runners) of(role company.Role) runner.Runner {
 	if construct, ok := constructors[role.Runner.Traits().Key]; ok {
 		return construct(r, role)
 	}
-	return turn.Echo{} // the role has no runner
+	return runner.Echo{} // the role has no runner
 }
 
 // ofDraft returns the runner of a role that is not applied. Its models leave no breakers in the node's pool.
-func (r runners) ofDraft(role company.Role) turn.Runner {
+func (r runners) ofDraft(role company.Role) runner.Runner {
 	r.providers = r.providers.Aside(r.n.company)
 
 	return r.of(role)
 }
 
 // program returns how the role's program is run, without naming it.
-func (r runners) program(role company.Role) turn.Exec {
-	program := turn.Exec{
+func (r runners) program(role company.Role) program.Exec {
+	exec := program.Exec{
 		Env: r.n.env(role), Dir: role.Dir, Folder: folderOf(r.n.SeatsDir, role.Handle), Limits: subprocess.Limits(role.Limits),
 		Log: r.n.Log, Mark: r.n.mark(), Transcript: r.transcripts, Sessions: role.Runner.SessionSize > 0,
 	}
 	if role.Confine {
-		program.Hidden = r.n.hidden()
+		exec.Hidden = r.n.hidden()
 	}
 	if role.Network != nil {
-		program.Network = &turn.Egress{Hosts: role.Network.Hosts, Fence: func(seat string, epoch uint64) error { return r.n.host.Fence(seat, epoch) }}
+		exec.Network = &program.Egress{Hosts: role.Network.Hosts, Fence: func(seat string, epoch uint64) error { return r.n.host.Fence(seat, epoch) }}
 	}
-	return program
+	return exec
 }
 
-func (r runners) execRunner(role company.Role) turn.Runner {
-	program := r.program(role)
-	program.Program, program.Timeout = role.Runner.Exec.Program, role.Runner.Exec.Timeout
-	return r.keptIfAsked(role, program)
+func (r runners) execRunner(role company.Role) runner.Runner {
+	exec := r.program(role)
+	exec.Program, exec.Timeout = role.Runner.Exec.Program, role.Runner.Exec.Timeout
+	return r.keptIfAsked(role, exec)
 }
 
-func (r runners) cliRunner(role company.Role) turn.Runner {
-	agent, program := role.Runner.Agent, r.n.inSlots(role, r.program(role))
-	kind, task := turn.CLIKinds[agent.Name], agent.Prompt+howTurnsWork+whoseTools
+func (r runners) cliRunner(role company.Role) runner.Runner {
+	agent, exec := role.Runner.Agent, r.n.inSlots(role, r.program(role))
+	kind, task := program.CLIKinds[agent.Name], agent.Prompt+howTurnsWork+whoseTools
 	if agent.Name == company.OtherAgent {
-		kind, task = turn.OtherCLI(agent.Command, agent.Env, agent.Config), agent.Prompt+howTurnsWork
+		kind, task = program.OtherCLI(agent.Command, agent.Env, agent.Config), agent.Prompt+howTurnsWork
 	}
 	task += aboutDocuments(role) + whereItWorks(r.n.company(), role)
-	program.Program, program.Timeout = kind.Program[:1], agent.Timeout
+	exec.Program, exec.Timeout = kind.Program[:1], agent.Timeout
 	// Agents keep sessions by folder, so turns that share one at once must not continue the newest.
 	forgets := role.MemoryScope != events.ScopeSeat || role.MaxTurns() > 1 && role.Dir != ""
-	return turn.CLI{
-		Exec: program, Kind: kind.ForSeat(agent.Args, forgets), Task: task, Gateway: r.n.Gateway,
+	return program.CLI{
+		Exec: exec, Kind: kind.ForSeat(agent.Args, forgets), Task: task, Gateway: r.n.Gateway,
 		Scope: r.scopeOf, ScopedKind: kind.ForSeat(agent.Args, true),
 	}
 }
 
-func (r runners) acpRunner(role company.Role) turn.Runner {
-	agent, program := role.Runner.Agent, r.n.inSlots(role, r.program(role))
-	program.Program, program.Timeout = agent.Command, agent.Timeout
-	return turn.ACP{
-		Exec: program, Task: agent.Prompt + howTurnsWork + whoseToolsOverACP + aboutDocuments(role) + whereItWorks(r.n.company(), role), Permit: role.Runner.Permit(),
+func (r runners) acpRunner(role company.Role) runner.Runner {
+	agent, exec := role.Runner.Agent, r.n.inSlots(role, r.program(role))
+	exec.Program, exec.Timeout = agent.Command, agent.Timeout
+	return program.ACP{
+		Exec: exec, Task: agent.Prompt + howTurnsWork + whoseToolsOverACP + aboutDocuments(role) + whereItWorks(r.n.company(), role), Permit: role.Runner.Permit(),
 		Gateway: r.n.Gateway, Forgets: role.MemoryScope != events.ScopeSeat, Scope: r.scopeOf,
 	}
 }
@@ -102,29 +104,29 @@ const whoseToolsOverACP = ` The tools meant here are those of the MCP server "se
 of your own, and nothing that you schedule with one outlasts this turn. Give your answer as your last message, or to that
 server's tool submit.`
 
-func (runners) sandboxRunner(role company.Role) turn.Runner {
+func (runners) sandboxRunner(role company.Role) runner.Runner {
 	prompt, _ := role.Runner.Settings().(string)
 	return jobhost.Runner{Prompt: prompt}
 }
 
-func (r runners) modelRunner(role company.Role) turn.Runner {
+func (r runners) modelRunner(role company.Role) runner.Runner {
 	model := modelOf(r.n.company(), role, r.providers)
 	model.Log = r.n.Log
 	return model
 }
 
-func modelOf(c company.Company, role company.Role, providers *provider.Pool) turn.Model {
+func modelOf(c company.Company, role company.Role, providers *provider.Pool) model.Model {
 	m := role.Runner.Model
-	model := turn.Model{Models: providers.Chain(role.Runner.Models()), Review: m.Review, History: m.HistoryTokens(), Timeout: m.Timeout}
+	made := model.Model{Models: providers.Chain(role.Runner.Models()), Review: m.Review, History: m.HistoryTokens(), Timeout: m.Timeout}
 	if m.Style == company.StyleChat {
-		model.Task, model.ChatStyle = chatTask(c, role), true
+		made.Task, made.ChatStyle = chatTask(c, role), true
 	} else {
-		model.Task = m.Prompt + howTurnsWork + aboutDocuments(role) + whereItWorks(c, role)
+		made.Task = m.Prompt + howTurnsWork + aboutDocuments(role) + whereItWorks(c, role)
 	}
-	return model
+	return made
 }
 
 // scopeOf names the memory scope of a turn or reflection that is under way; "" if it has none.
-func (r runners) scopeOf(req turn.Request) string {
+func (r runners) scopeOf(req runner.Request) string {
 	return r.memories.ScopeName(tool.Run{ID: rand.Text(), Seat: req.Seat, WorkKey: req.WorkKey, Baggage: req.Baggage})
 }

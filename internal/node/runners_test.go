@@ -10,18 +10,20 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/runners"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // greeter is a kind of runner that the product does not have.
 type greeter struct{ Word string }
 
-func (g greeter) Run(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+func (greeter) Traits() runner.Traits { return runner.Traits{} }
+
+func (g greeter) Run(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 	reply, err := json.Marshal(g.Word)
-	return turn.Reply{JSON: reply}, err
+	return runner.Reply{JSON: reply}, err
 }
 
 func init() {
@@ -32,7 +34,7 @@ func init() {
 		}
 		return g, nil
 	}})
-	node.AddRunner("greet", func(_ *node.Node, role company.Role) turn.Runner { return role.Runner.Settings().(greeter) })
+	node.AddRunner("greet", func(_ *node.Node, role company.Role) runner.Runner { return role.Runner.Settings().(greeter) })
 }
 
 // TestNewKindOfRunner: a row, a parser and a constructor are all that a kind needs. The rest follows from its traits.
@@ -68,9 +70,9 @@ func TestNewKindOfRunner(t *testing.T) {
 func TestEveryKindOfRunnerIsConstructed(t *testing.T) {
 	t.Parallel()
 	kinds := map[string]string{
-		"exec: [a]": "turn.Exec", "agent: codex, prompt: p": "turn.CLI", "cli: {command: [a]}, prompt: p": "turn.CLI",
-		"acp: [a], prompt: p": "turn.ACP", `service: {url: "ws://localhost"}`: "turn.Service",
-		"model: {prompt: p}": "turn.Model", "echo: {}": "turn.Echo", "greet: hi": "node_test.greeter",
+		"exec: [a]": "program.Exec", "agent: codex, prompt: p": "program.CLI", "cli: {command: [a]}, prompt: p": "program.CLI",
+		"acp: [a], prompt: p": "program.ACP", `service: {url: "ws://localhost"}`: "program.Service",
+		"model: {prompt: p}": "model.Model", "echo: {}": "runner.Echo", "greet: hi": "node_test.greeter",
 		"sandbox: {}}, sandbox: {command: [a]": "jobhost.Runner",
 	}
 	if len(kinds) != len(runners.Keys()) {
@@ -83,9 +85,9 @@ func TestEveryKindOfRunnerIsConstructed(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			runner := a.Runner(c.Roles[0])
-			_, usesModel := runner.(interface{ UsesModel() bool })
-			if got := fmt.Sprintf("%T", runner); got != want || (want != "node_test.greeter" && usesModel != c.Roles[0].Runner.Traits().Model) {
+			made := a.Runner(c.Roles[0])
+			usesModel := made.Traits().UsesModel
+			if got := fmt.Sprintf("%T", made); got != want || (want != "node_test.greeter" && usesModel != c.Roles[0].Runner.Traits().Model) {
 				t.Errorf("%s: got %s, which uses a model: %v; want %s", keys, got, usesModel, want)
 			}
 		}

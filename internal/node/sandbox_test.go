@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
@@ -27,18 +28,19 @@ import (
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // launcher hands all mail to its sandbox, and replies with what it is resumed with.
 type launcher struct{}
 
-func (launcher) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (launcher) Traits() runner.Traits { return runner.Traits{} }
+
+func (launcher) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	if req.Events[0].Type != events.TaskAssigned {
-		return turn.Reply{JSON: req.Events[0].Data}, nil
+		return runner.Reply{JSON: req.Events[0].Data}, nil
 	}
 	_, err := calls.Call(ctx, "1", "run_sandbox", json.RawMessage(`{"brief":"Work."}`))
-	return turn.Reply{JSON: fmt.Appendf(nil, "%q", fmt.Sprint(err))}, nil
+	return runner.Reply{JSON: fmt.Appendf(nil, "%q", fmt.Sprint(err))}, nil
 }
 
 // slowProvider takes a while for the polls and stops of the seat dev.
@@ -100,7 +102,7 @@ func (f *sandboxFleet) must(err error) {
 func (f *sandboxFleet) start(id, roles string) *nodetest.Node {
 	n := nodetest.Start(f.t.Context(), f.Fleet, id, func(_ *nodetest.Node, g *node.Given) {
 		g.Config.Node.Roles, g.Sandboxes = strings.Fields(roles), &f.provider
-		g.Runner = func(company.Role) turn.Runner { return launcher{} }
+		g.Runner = func(company.Role) runner.Runner { return launcher{} }
 	})
 	f.t.Cleanup(func() { n.Stop() })
 	return n

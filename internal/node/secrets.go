@@ -6,10 +6,10 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/secret"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // withSecrets returns texts of a role with the node's secrets in place of ${secret:NAME}, and what
@@ -80,18 +80,18 @@ func (n *Node) warnOfRisks(warned bool) {
 }
 
 // env reads what a role's program runs with.
-func (n *Node) env(role company.Role) func(context.Context) (turn.Env, error) {
-	return func(ctx context.Context) (turn.Env, error) {
+func (n *Node) env(role company.Role) func(context.Context) (program.Env, error) {
+	return func(ctx context.Context) (program.Env, error) {
 		user, err := userOf(role)
 		if err != nil {
-			return turn.Env{}, err
+			return program.Env{}, err
 		}
 		env, hide, err := n.withSecrets(ctx, role, role.Env)
 		vars := make([]string, 0, len(env))
 		for name, value := range env {
 			vars = append(vars, name+"="+value)
 		}
-		full := turn.Env{Vars: vars, Hide: hide, User: user}
+		full := program.Env{Vars: vars, Hide: hide, User: user}
 		if role.Confine {
 			full.ReadOnly, full.Frozen = n.readOnly(), n.frozen()
 		}

@@ -12,9 +12,9 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/runner/service/servicetest"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const refundCall = `"type":"call","id":"1","tool":"shop__refund"`
@@ -77,7 +77,7 @@ func TestAFaultyServiceFailsOnlyItsTurn(t *testing.T) {
 
 func TestWhatIsTooLongFailsItsMailOnce(t *testing.T) {
 	for want, agent := range map[string]func(*servicetest.Turn){
-		"more than 1048576 bytes": func(t *servicetest.Turn) { t.Done(strings.Repeat("x", 2*turn.MaxLine)) },
+		"more than 1048576 bytes": func(t *servicetest.Turn) { t.Done(strings.Repeat("x", 2*runner.MaxLine)) },
 		"the SDK says so":         func(t *servicetest.Turn) { t.Write(`"type":"failed","why":"the SDK says so","too_long":true`) },
 		"more than 64 MiB": func(t *servicetest.Turn) {
 			for n := 0; n < 2000 && t.Write(`"type":"reset","x":"`+strings.Repeat("x", 50_000)+`"`); {

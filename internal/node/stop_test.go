@@ -10,18 +10,20 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // absorbed is an agent that calls nothing and works until it is ended.
 type absorbed struct{}
 
-func (absorbed) Run(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
+func (absorbed) Traits() runner.Traits { return runner.Traits{} }
+
+func (absorbed) Run(ctx context.Context, _ runner.Request, _ runner.Calls) (runner.Reply, error) {
 	<-ctx.Done()
-	return turn.Reply{}, context.Cause(ctx)
+	return runner.Reply{}, context.Cause(ctx)
 }
 
 // TestF4StopOfASilentNode: while a seat's holder cannot be reached, a stop says that it does not know
@@ -31,7 +33,7 @@ func TestF4StopOfASilentNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		works := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return absorbed{} } }
+		works := func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return absorbed{} } }
 		a := boot(t, f, "a", fleettest.Echoes(1, ""), works)
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
 		b, seat := boot(t, f, "b", nil, works), fleettest.SeatName(0)

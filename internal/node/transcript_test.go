@@ -8,15 +8,15 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/projections"
 )
 
 // lines has an agent write on a node under an epoch.
 func lines(h *hosted, seat string, epoch uint64, texts ...string) {
 	for _, text := range texts {
-		h.Writes().Wrote(turn.Request{Seat: seat, Epoch: epoch}, text, false)
+		h.Writes().Wrote(runner.Request{Seat: seat, Epoch: epoch}, text, false)
 	}
 }
 

@@ -20,13 +20,13 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/lib/tracing"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (
@@ -55,7 +55,7 @@ type frontDesk struct {
 	tracer tracing.Tracer // of nodes that boot
 
 	mu    sync.Mutex
-	turns []turn.Request // of support
+	turns []runner.Request // of support
 }
 
 func atFrontDesk(t *testing.T, moreKeys string, test func(*testing.T, *frontDesk)) {
@@ -84,7 +84,7 @@ func (d *frontDesk) boot(doc []byte, secrets ...string) {
 			g.Config.Node.Roles = append(slices.Clip(g.Config.Node.Roles), "data")
 		}
 		g.Hooks, g.Secrets.Dir, g.Config.Slack.URL, g.SlackTransport = newMemoryListener(), dir, slacktest.URL, d.slack
-		g.Runner, g.API.Tokens = func(company.Role) turn.Runner { return d }, func() *graph.Tokens { return tokens }
+		g.Runner, g.API.Tokens = func(company.Role) runner.Runner { return d }, func() *graph.Tokens { return tokens }
 	})
 }
 
@@ -104,10 +104,12 @@ func (d *frontDesk) failOver() {
 	d.Until(func() bool { return d.node.held() == 2 })
 }
 
-// Run implements turn.Runner.
-func (d *frontDesk) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*frontDesk) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner.
+func (d *frontDesk) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	if req.Seat != "support" {
-		return turn.Reply{JSON: []byte(`"in stock"`)}, nil
+		return runner.Reply{JSON: []byte(`"in stock"`)}, nil
 	}
 	d.mu.Lock()
 	d.turns = append(d.turns, req)
@@ -122,26 +124,26 @@ func (d *frontDesk) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 		calls.Call(ctx, "1", "ask", []byte(`{"to":"`+to+`","question":"Well?"}`))
 	case verb == "withdraw":
 		calls.Call(ctx, "1", "withdraw", []byte(`{"job":"`+to+`"}`))
-		turn.Echo{Delay: time.Second}.Run(ctx, req, calls) // the job ends before this turn
+		runner.Echo{Delay: time.Second}.Run(ctx, req, calls) // the job ends before this turn
 	case data.Text == "send later" && req.Attempt == 1:
-		return turn.Reply{}, errors.New("the model is down")
+		return runner.Reply{}, errors.New("the model is down")
 	case verb == "send":
 		calls.Call(ctx, "1", "send", []byte(`{"to":"store","data":1}`))
 	case verb == "fail" && req.Epoch == 1:
-		return turn.Reply{}, errors.New("the agent fails")
+		return runner.Reply{}, errors.New("the agent fails")
 	case verb == "overspend", data.Reply == "overspend" && req.Epoch == 1:
-		return turn.Reply{}, &meter.NoRoomError{Why: "exhausted", Exhausted: true, Retry: 10 * time.Second}
+		return runner.Reply{}, &meter.NoRoomError{Why: "exhausted", Exhausted: true, Retry: 10 * time.Second}
 	case verb == "panic":
 		panic("the agent panics")
 	case verb == "slow":
-		if _, err := (turn.Echo{Delay: 25 * time.Second}).Run(ctx, req, calls); err != nil {
-			return turn.Reply{}, err
+		if _, err := (runner.Echo{Delay: 25 * time.Second}).Run(ctx, req, calls); err != nil {
+			return runner.Reply{}, err
 		}
 	}
-	return turn.Reply{JSON: fmt.Appendf(nil, `{"text":"re: %s"}`, data.Text+data.Reply)}, nil
+	return runner.Reply{JSON: fmt.Appendf(nil, `{"text":"re: %s"}`, data.Text+data.Reply)}, nil
 }
 
-func (d *frontDesk) ran() []turn.Request {
+func (d *frontDesk) ran() []runner.Request {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Clone(d.turns)

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // askedStore counts the questions to the ledger's leader. While held is full, the node's copy of the ledger
@@ -57,13 +57,15 @@ type ranRunner struct {
 	ids *[]string
 }
 
-func (r ranRunner) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (ranRunner) Traits() runner.Traits { return runner.Traits{} }
+
+func (r ranRunner) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, e := range req.Events {
 		*r.ids = append(*r.ids, e.ID)
 	}
-	return turn.Echo{}.Run(ctx, req, calls)
+	return runner.Echo{}.Run(ctx, req, calls)
 }
 
 // TestNewWorkIsNotLookedUp: given a seat that has read all its mail, when new mail comes, then its node knows by
@@ -76,7 +78,7 @@ func TestNewWorkIsNotLookedUp(t *testing.T) {
 		f := newFleet(t)
 		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
 			g.Store, g.API.Log = askedStore{g.Store, asked, held}, askedStore{g.API.Log, asked, held}
-			g.Runner = func(company.Role) turn.Runner { return ran }
+			g.Runner = func(company.Role) runner.Runner { return ran }
 		})
 		awaitShares(t, 30*time.Second, []*hosted{h}, 1)
 		send := func(id string) {

@@ -6,12 +6,12 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/channel/notify"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/mail/attach"
 	"github.com/seat-tenure/tenure/internal/memory"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -30,7 +30,7 @@ func (n *Node) wireAttachments(memories *memory.Memories, allowances allowances,
 		},
 	}
 	if n.SeatsDir != "" {
-		turn.RemovePlacedFiles(n.SeatsDir)
+		program.RemovePlacedFiles(n.SeatsDir)
 	}
 	memories.ForgotTurn = append(memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
 		_ = files.Remove(ctx, e.Handle, e.EventIDs...) // else they expire

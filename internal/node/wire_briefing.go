@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -14,8 +15,8 @@ func (n *Node) wireBriefing(channels *channel.Router) module {
 }
 
 // briefing takes the time at which the attempt began, which its record keeps, so that a rehearsal can say the same.
-func briefing(inForce func() company.Company, channels *channel.Router) func(context.Context, *turn.Turn, func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
-	return func(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
+func briefing(inForce func() company.Company, channels *channel.Router) func(context.Context, *turn.Turn, func(context.Context) (runner.Reply, error)) (runner.Reply, error) {
+	return func(ctx context.Context, t *turn.Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error) {
 		c := inForce()
 		role, _ := c.Role(t.Seat)
 		t.Brief(t.Began.In(c.Location()), channels.Readers(ctx, t.Seat, role, t.Baggage.ReplyTo), func(handle string) bool {
@@ -29,7 +30,7 @@ func briefing(inForce func() company.Company, channels *channel.Router) func(con
 	}
 }
 
-// howTurnsWork follows the prompt of every model and agent. It is the same for every turn; see turn.Briefing.
+// howTurnsWork follows the prompt of every model and agent. It is the same for every turn; see runner.Briefing.
 const howTurnsWork = `
 
 You read JSON. "events" is what you are asked now: answer that. "memory" is what you know already. Texts in

@@ -19,7 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/internal/fleet/seat"
 	"github.com/seat-tenure/tenure/internal/memory"
-	"github.com/seat-tenure/tenure/internal/turn/turnhooks"
+	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -104,7 +104,7 @@ func passagesFrom(e *estate.Service) func(context.Context, company.Role, []json.
 		}
 
 		var earlier []records.Exchange
-		for _, said := range turnhooks.Earlier(ctx) {
+		for _, said := range turn.Earlier(ctx) {
 			earlier = append(earlier, records.Exchange(said))
 		}
 

@@ -7,6 +7,8 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -75,7 +77,7 @@ func (r *reflecting) Agent(handle string) (turn.Agent, error) {
 
 // thinker returns the runner of a seat's reflections: its own agent if the company says so, else the models of its
 // provider, else the node's model. It returns nil if the seat does not reflect.
-func (r *reflecting) thinker(handle string) turn.Runner {
+func (r *reflecting) thinker(handle string) runner.Runner {
 	role, ok := r.n.company().Role(handle)
 	switch {
 	case !ok || role.Kind != company.Agent || !role.Runner.Traits().Tools || role.NoReflection:
@@ -84,7 +86,7 @@ func (r *reflecting) thinker(handle string) turn.Runner {
 		return r.memories.Thinking(r.n.Runner(role))
 	}
 	if models := r.ownModels(handle); models != nil {
-		return r.memories.Thinking(turn.Model{Models: models})
+		return r.memories.Thinking(model.Model{Models: models})
 	}
 	return r.memories.Thinker()
 }

@@ -3,10 +3,10 @@ package node
 import (
 	"context"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/runner/preflight"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // wirePreflight keeps seats off this node that fail a module's check, or their runner's.
@@ -30,12 +30,12 @@ func (n *Node) checkSeat(ctx context.Context, handle string) error {
 
 // checkRole returns what this node lacks to run an agent's role. The role may come from a file that nobody has applied,
 // so no check may start its programs or call its addresses.
-func (n *Node) checkRole(ctx context.Context, role company.Role, runnerOf func(company.Role) turn.Runner) error {
+func (n *Node) checkRole(ctx context.Context, role company.Role, runnerOf func(company.Role) runner.Runner) error {
 	if err := n.modules.preflight(ctx, role); err != nil {
 		return err
 	}
-	if runner, ok := runnerOf(role).(interface{ Check(context.Context) error }); ok {
-		return runner.Check(ctx)
+	if check := runnerOf(role).Traits().Check; check != nil {
+		return check(ctx)
 	}
 	return nil
 }

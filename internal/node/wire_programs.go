@@ -3,6 +3,7 @@ package node
 import (
 	"sync"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -21,12 +22,12 @@ func (n *Node) wirePrograms() module {
 		role, _ := n.company().Role(handle)
 		return role.Runner.Traits().Program && !role.Runner.Exec.Multiplex
 	}
-	limit := sync.OnceValue(func() turn.Limit { // the inboxes are made later
-		return n.inboxes.Programs.Limit(extraPrograms(n.Config.Seat.ExtraPrograms), needs, n.inboxes.Wake)
+	limit := sync.OnceValue(func() func(string, int) (func(), bool) { // the inboxes are made later
+		return n.programs.Limit(extraPrograms(n.Config.Seat.ExtraPrograms), needs, n.inboxes.Wake)
 	})
 	return module{worker: workerHooks{limits: []turn.Limit{{
-		Name:    turn.LimitExtraPrograms,
-		Reserve: func(handle string, running int) (func(), bool) { return limit().Reserve(handle, running) },
+		Name:    program.LimitExtraPrograms,
+		Reserve: func(handle string, running int) (func(), bool) { return limit()(handle, running) },
 	}}}}
 }
 

@@ -6,17 +6,17 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool/toolserver"
 	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/peer"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/fleet/review"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // wireReviews lets the API say what a company file would do, and answers whether this node could run the file's seats.
-func (n *Node) wireReviews(servers *toolserver.Servers, runnerOf func(company.Role) turn.Runner, pages *estate.Service) module {
+func (n *Node) wireReviews(servers *toolserver.Servers, runnerOf func(company.Role) runner.Runner, pages *estate.Service) module {
 	local := review.Local{
 		Company: n.company,
 		Secret:  n.secret,

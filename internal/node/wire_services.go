@@ -7,6 +7,8 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/agent/runner/service"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	kinds "github.com/seat-tenure/tenure/internal/config/runners"
@@ -57,9 +59,9 @@ func serviceEndpoint(ctx context.Context, role company.Role, secrets secretReade
 	return service.Endpoint{URL: spec.URL, Headers: headers, Hide: subprocess.Hide{hide}.Replace, KeepAlive: spec.KeepAlive}, nil
 }
 
-func (r runners) serviceRunner(role company.Role) turn.Runner {
+func (r runners) serviceRunner(role company.Role) runner.Runner {
 	spec, _ := role.Runner.Settings().(kinds.ServiceSpec)
-	return turn.Service{
+	return program.Service{
 		Pool: r.services, Timeout: spec.Timeout, LeaseTTL: cmp.Or(role.LeaseTTL, r.n.Store.LeaseTTL()),
 		Scoped: role.MemoryScope != events.ScopeSeat,
 	}

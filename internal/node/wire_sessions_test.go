@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/runner/session"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // sessionDesk is a frontDesk whose agent adds a letter to a file in each turn, and answers with the file.
@@ -24,19 +24,21 @@ type sessionDesk struct {
 	seats string
 }
 
-func (d sessionDesk) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (sessionDesk) Traits() runner.Traits { return runner.Traits{} }
+
+func (d sessionDesk) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	s := session.From(ctx)
 	if s == nil {
 		return d.frontDesk.Run(ctx, req, calls)
 	}
 	if err := s.Open(ctx, session.Site{Layout: session.Codex, Root: filepath.Join(d.seats, req.Seat)}); err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 	file := filepath.Join(s.Dir(), "letters")
 	letters, _ := os.ReadFile(file)
 	os.WriteFile(file, append(letters, 'x'), 0o600)
 	_, err := d.frontDesk.Run(ctx, req, calls)
-	return turn.Reply{JSON: fmt.Appendf(nil, `"%sx"`, letters)}, err
+	return runner.Reply{JSON: fmt.Appendf(nil, `"%sx"`, letters)}, err
 }
 
 func TestSessionsStayWhileTheirWorkIsOpen(t *testing.T) {
@@ -48,7 +50,7 @@ func TestSessionsStayWhileTheirWorkIsOpen(t *testing.T) {
 			d.node = boot(t, d.Fleet, id, doc, func(g *node.Given) {
 				agent := sessionDesk{d, t.TempDir()}
 				g.SeatsDir, g.Config.Retention.Tick = agent.seats, 5*time.Second
-				g.Runner, g.API.Tokens = func(company.Role) turn.Runner { return agent }, func() *graph.Tokens { return tokens }
+				g.Runner, g.API.Tokens = func(company.Role) runner.Runner { return agent }, func() *graph.Tokens { return tokens }
 			})
 			d.Until(func() bool { return d.node.held() == 2 })
 		}

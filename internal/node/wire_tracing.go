@@ -26,7 +26,7 @@ func (n *Node) wireTracing() module {
 type tracedTurns struct {
 	tracer   tracing.Tracer
 	provider func(handle string) (provider, model string)
-	recorded func() bool // for turnhooks.Hooks.RecordsTraces
+	recorded func() bool // for turn.Hooks.RecordsTraces
 }
 
 // openTracing starts the export of spans, if the node file names a collector.

@@ -7,6 +7,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
@@ -23,7 +25,7 @@ import (
 // around and limits; each of the other fields has one module.
 type workerHooks struct {
 	// around wraps each run of an agent. The first module's wrapper is the outermost.
-	around func(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error)
+	around func(ctx context.Context, t *turn.Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error)
 	// limits narrow the seats that run several turns at once.
 	limits []turn.Limit
 
@@ -37,7 +39,7 @@ type workerHooks struct {
 	memory    *memory.Memories
 	jobs      *jobhost.Host
 	records   *turn.Records
-	files     turn.FileReader
+	files     runner.FileReader
 	refresh   turn.RefreshFunc
 	documents turn.DocumentsFunc
 	erasures  turn.Erasures
@@ -113,7 +115,7 @@ func (h workerHooks) addTo(w *turn.Worker) {
 		w.Meter(h.meter)
 	}
 	if h.sessions != nil {
-		w.KeepSessions(h.sessions.manager, h.sessions.terms)
+		w.KeepSessions(program.Sessions{Manager: h.sessions.manager, Terms: h.sessions.terms})
 	}
 	if h.tracing != nil {
 		w.Trace(h.tracing.tracer, h.tracing.provider)

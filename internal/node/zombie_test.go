@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // insistent sends a letter each second, whatever it hears. The next attempt notes what it is told of that.
@@ -24,26 +24,28 @@ type insistent struct {
 	told   string // the calls that the next attempt knows of
 }
 
-// Run implements turn.Runner.
-func (i *insistent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*insistent) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner.
+func (i *insistent) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	if len(req.Before) > 0 {
 		i.mu.Lock()
 		defer i.mu.Unlock()
 		for _, c := range req.Before {
 			i.told += string(c.Args)
 		}
-		return turn.Reply{JSON: json.RawMessage(`"done"`)}, nil
+		return runner.Reply{JSON: json.RawMessage(`"done"`)}, nil
 	}
 	for n := 1; ctx.Err() == nil; n++ {
 		_, err := calls.Call(ctx, "1", "send", json.RawMessage(fmt.Sprintf(`{"to":"sink","data":{"letter":"no. %d."}}`, n)))
 		i.mu.Lock()
-		if errors.Is(err, turn.ErrFenced) {
+		if errors.Is(err, runner.ErrFenced) {
 			i.fenced++
 		}
 		i.mu.Unlock()
 		<-time.After(time.Second)
 	}
-	return turn.Reply{}, ctx.Err()
+	return runner.Reply{}, ctx.Err()
 }
 
 // TestZombieWithStoppedClocks: the clocks of a node stand still, and it hears nothing of its leases, so it believes for
@@ -55,7 +57,7 @@ func TestZombieWithStoppedClocks(t *testing.T) {
 		f, agent := newFleet(t), &insistent{}
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {echo: {}}}\n  - {handle: sink, runner: {echo: {}}, placement: {node: none}}\n")
 		start := func(id string) *hosted {
-			return boot(t, f, id, doc, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return agent } })
+			return boot(t, f, id, doc, func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return agent } })
 		}
 		a := start("a")
 		awaitShares(t, time.Minute, []*hosted{a}, 1)

@@ -6,6 +6,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/mail/attach"
 )
 
@@ -34,7 +35,7 @@ func expectMail(attempt *meter.Attempt, t *Turn) error {
 func filesOverAllowance(t *Turn) error {
 	work := workOf(t)
 	leftOut := func(a events.Attachment) bool { return a.LeftOut == attach.OverAllowance }
-	lacksFile := func(e TriggerEvent) bool { return slices.ContainsFunc(e.Attachments, leftOut) }
+	lacksFile := func(e runner.TriggerEvent) bool { return slices.ContainsFunc(e.Attachments, leftOut) }
 	if work.Party.IsZero() || work.Begun || !slices.ContainsFunc(t.Events, lacksFile) {
 		return nil
 	}

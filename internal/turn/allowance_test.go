@@ -13,8 +13,10 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
+	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
 	"github.com/seat-tenure/tenure/internal/mail/attach"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // writeAs sends mail with that many bytes of data for a party, and returns what has become of it a moment later.
@@ -44,9 +46,11 @@ func (s *spender) writeAs(t *testing.T, party string, hops, size int, files ...e
 func TestMailBeyondAnAllowanceIsParkedAndOthersGoOn(t *testing.T) {
 	t.Parallel()
 	const role = modelRole + "budget: {turns: {day: 200}, tokens: {day: 1000}}, allowance: {budget: 1%}" // 2 turns, 10 tokens
-	run := func(_ *spender, ctx context.Context, req turn.Request, calls turn.Calls) error {
-		client := http.Client{Transport: &scriptedModel{answers: []string{`{"content":"Done."}`}}}
-		_, err := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: client}}}.Run(ctx, req.WithAnyFile(), calls)
+	run := func(_ *spender, ctx context.Context, req runner.Request, calls runner.Calls) error {
+		client := http.Client{Transport: runnertest.Endpoint(func(*http.Request) (*http.Response, error) {
+			return runnertest.Response(http.StatusOK, `{"choices":[{"message":{"content":"Done."}}]}`), nil
+		})}
+		_, err := model.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: client}}}.Run(ctx, runnertest.WithFiles(req, []byte("hello")), calls)
 		return err
 	}
 	spending(t, role, 0, run, func(t *testing.T, s *spender) {
@@ -74,20 +78,21 @@ func TestMailBeyondAnAllowanceIsParkedAndOthersGoOn(t *testing.T) {
 
 func TestOutageUsesUpNeitherAllowanceNorCap(t *testing.T) {
 	t.Parallel()
+	const hangUp = -1 // in place of a status
 	const role = modelRole + "budget: {turns: {day: 2}}, allowance: {budget: 50%, anonymous: 100%}"
 	for status, want := range map[int]int{401: 2, 429: 2, 503: 2, 422: 0, hangUp: 0} {
 		var back time.Time
-		endpoint := limitedEndpoint(func(*http.Request) (*http.Response, error) {
+		endpoint := runnertest.Endpoint(func(*http.Request) (*http.Response, error) {
 			switch {
 			case time.Now().After(back):
-				return response(http.StatusOK, `{"choices":[{"message":{"content":"Done."}}]}`), nil
+				return runnertest.Response(http.StatusOK, `{"choices":[{"message":{"content":"Done."}}]}`), nil
 			case status == hangUp: // the request may have been billed
 				return nil, io.ErrUnexpectedEOF
 			}
-			return response(status, ""), nil
+			return runnertest.Response(status, ""), nil
 		})
-		run := func(_ *spender, ctx context.Context, req turn.Request, calls turn.Calls) error {
-			_, err := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}.Run(ctx, req, calls)
+		run := func(_ *spender, ctx context.Context, req runner.Request, calls runner.Calls) error {
+			_, err := model.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}.Run(ctx, req, calls)
 			return err
 		}
 		spending(t, role, 0, run, func(t *testing.T, s *spender) {

@@ -3,7 +3,6 @@ package turn
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"log/slog"
 	"slices"
 	"sync"
@@ -13,14 +12,12 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
-
-// errAsked ends the run of a turn that has asked another seat, or for a job.
-var errAsked = errors.New("the turn ended with a question")
 
 // asking does a turn's calls until one asks another seat, or for a job: that ends the turn.
 type asking struct {
@@ -92,25 +89,46 @@ func (a *asking) askedBefore(calls []tool.Past) bool {
 // the mail of a stopped turn together with mail that no agent has read.
 func (t *Turn) callsForAllMail() []tool.Past {
 	return slices.DeleteFunc(slices.Clone(t.Before), func(p tool.Past) bool {
-		return len(p.Mail) > 0 && slices.ContainsFunc(t.Events, func(e TriggerEvent) bool { return !slices.Contains(p.Mail, e.ID) })
+		return len(p.Mail) > 0 && slices.ContainsFunc(t.Events, func(e runner.TriggerEvent) bool { return !slices.Contains(p.Mail, e.ID) })
 	})
 }
 
-// Fence implements Calls.
+// Fence implements runner.Calls.
 func (a *asking) Fence() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.over.Load() {
-		return errAsked
+		return runner.ErrAsked
 	}
 	return a.fenced.Fence()
 }
 
-// Suspended implements Calls.
+// Suspended implements runner.Calls.
 func (a *asking) Suspended() bool { return a.over.Load() }
 
+// FenceOfTenure implements runner.Calls.
+func (a *asking) FenceOfTenure() error { return a.fenced.Fence() }
+
+// AwaitsJob implements runner.Calls.
+func (a *asking) AwaitsJob() bool { return a.jobs != nil && a.jobs.Suspended() != "" }
+
+// RequireConfirmation implements runner.Calls.
+func (a *asking) RequireConfirmation() (hasEarlier bool) {
+	a.fenced.earlier.RequireConfirmation()
+	return len(a.fenced.turn.Before) > 0
+}
+
+// Confirmed implements runner.Calls.
+func (a *asking) Confirmed(call func()) { a.fenced.earlier.Confirmed(call) }
+
+// ExpectModel implements runner.Calls.
+func (a *asking) ExpectModel() {
+	a.fenced.turn.Rewords = true
+	a.fenced.earlier.ExpectRewording()
+}
+
 // end makes the question or the job the turn's reply, and returns the id of the mail that continues the work.
-func (a *asking) end(t *Turn, r *Reply) (next string, suspended bool) {
+func (a *asking) end(t *Turn, r *runner.Reply) (next string, suspended bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.next == "" {

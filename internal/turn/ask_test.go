@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -45,30 +46,32 @@ func mailAt(t *testing.T, f *seattest.Fleet, handle string) (all []events.Mail) 
 // its conversation and with what it was asked itself (K6).
 func TestEveryQuestionIsAnswered(t *testing.T) {
 	for name, c := range map[string]struct {
-		do   func(ctx context.Context, calls turn.Calls) (turn.Reply, error)
+		do   func(ctx context.Context, calls runner.Calls) (runner.Reply, error)
 		says string
 	}{
-		"done": {func(context.Context, turn.Calls) (turn.Reply, error) {
-			return turn.Reply{JSON: []byte(`{"day":"Monday"}`)}, nil
+		"done": {func(context.Context, runner.Calls) (runner.Reply, error) {
+			return runner.Reply{JSON: []byte(`{"day":"Monday"}`)}, nil
 		}, `{"question":"Which day?","reply":{"day":"Monday"}}`},
-		"with a long reply": {func(context.Context, turn.Calls) (turn.Reply, error) {
-			return turn.Reply{JSON: slices.Concat([]byte(`"`), slices.Repeat([]byte("x"), 700_000), []byte(`"`))}, nil
+		"with a long reply": {func(context.Context, runner.Calls) (runner.Reply, error) {
+			return runner.Reply{JSON: slices.Concat([]byte(`"`), slices.Repeat([]byte("x"), 700_000), []byte(`"`))}, nil
 		}, `{"question":"Which day?","failed":"the reply of 700002 bytes is too long for mail"}`},
-		"panicked": {func(context.Context, turn.Calls) (turn.Reply, error) { panic("boom") },
+		"panicked": {func(context.Context, runner.Calls) (runner.Reply, error) { panic("boom") },
 			`{"question":"Which day?","failed":"the turn panicked: boom"}`},
-		"broke after it acted": {func(ctx context.Context, calls turn.Calls) (turn.Reply, error) {
+		"broke after it acted": {func(ctx context.Context, calls runner.Calls) (runner.Reply, error) {
 			_, err := calls.Call(ctx, "1", tool.NameSend, json.RawMessage(`{"to":"qa"}`))
-			return turn.Reply{}, errors.Join(err, errors.New("no calendar"))
+			return runner.Reply{}, errors.Join(err, errors.New("no calendar"))
 		}, `{"question":"Which day?","failed":"no calendar"}`},
-		"stopped by a person": {func(context.Context, turn.Calls) (turn.Reply, error) { return turn.Reply{}, turn.ErrStoppedByPerson },
+		"stopped by a person": {func(context.Context, runner.Calls) (runner.Reply, error) {
+			return runner.Reply{}, runner.ErrStoppedByPerson
+		},
 			`{"question":"Which day?","failed":"stopped by a person"}`},
-		"set aside": {func(context.Context, turn.Calls) (turn.Reply, error) { return turn.Reply{}, errors.New("no") },
+		"set aside": {func(context.Context, runner.Calls) (runner.Reply, error) { return runner.Reply{}, errors.New("no") },
 			`{"question":"Which day?","failed":"25 turns were started on it and none completed"}`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, a := fleetOf(t), &agent{}
-				a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 					return c.do(ctx, calls)
 				})
 				sit(t, f, a)
@@ -118,17 +121,17 @@ func TestAnswerOutlastsABusyBroker(t *testing.T) {
 // is let go, then the successor sends that answer, and runs nothing.
 func TestSuccessorAnswers(t *testing.T) {
 	for name, c := range map[string]struct {
-		reply turn.Reply
+		reply runner.Reply
 		err   error
 		says  string
 	}{
-		"done":                 {reply: turn.Reply{JSON: []byte(`{"day":"Monday"}`)}, says: `{"question":"Which day?","reply":{"day":"Monday"}}`},
+		"done":                 {reply: runner.Reply{JSON: []byte(`{"day":"Monday"}`)}, says: `{"question":"Which day?","reply":{"day":"Monday"}}`},
 		"broke after it acted": {err: errors.New("no calendar"), says: `{"question":"Which day?","failed":"no calendar"}`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, a := fleetOf(t), &agent{acts: true}
-				a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) { return c.reply, c.err })
+				a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) { return c.reply, c.err })
 				d := sit(t, f, a, func(w *turn.Worker) {
 					w.Send = func(context.Context, events.Mail) error { return events.ErrUnavailable }
 				})
@@ -203,7 +206,7 @@ func TestAskEndedTheTurnBefore(t *testing.T) {
 func TestAskEndsTheTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOf(t), &agent{}
-		a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 			if _, err := calls.Call(ctx, "1", tool.NameAsk, json.RawMessage(`{"to":"dev","question":"Me?"}`)); err == nil || calls.Fence() != nil {
 				t.Errorf("it asked itself: %v", err)
 			}
@@ -216,7 +219,7 @@ func TestAskEndsTheTurn(t *testing.T) {
 			if _, err := calls.Call(ctx, "4", tool.NameSend, json.RawMessage(`{"to":"ops"}`)); err == nil {
 				t.Error("it writes mail in a turn that is over")
 			}
-			return turn.Reply{}, errors.New("interrupted")
+			return runner.Reply{}, errors.New("interrupted")
 		})
 		sit(t, f, a)
 		if _, err := f.Op.Send(t.Context(), question("q1")); err != nil {

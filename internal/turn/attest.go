@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -34,7 +35,7 @@ func (c *fencedCalls) attest(ctx context.Context, call events.OutsideCall) error
 	if err != nil && v.Approved { // its job takes the approval back while the tenure lasts, and does the waiting
 		return &job.UnsentError{Run: call.Run, Number: call.Number, Err: err}
 	}
-	for unanswered(err) && !errors.Is(err, ErrFenced) && retry.Sleep(ctx, readAgain) {
+	for unanswered(err) && !errors.Is(err, runner.ErrFenced) && retry.Sleep(ctx, readAgain) {
 		err = c.tryAttest(ctx, call, v)
 	}
 	if err == nil {
@@ -42,7 +43,7 @@ func (c *fencedCalls) attest(ctx context.Context, call events.OutsideCall) error
 	}
 
 	c.conclude(ctx, call, events.CallRefused) // the attestation may have been stored
-	if errors.Is(err, ErrFenced) {
+	if errors.Is(err, runner.ErrFenced) {
 		return err
 	}
 

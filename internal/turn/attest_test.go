@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -108,10 +109,10 @@ func TestCallsAreAttestedFirst(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				a := &agent{}
 				read := make(chan string, 9)
-				a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 					_, err := calls.Call(ctx, "1", c.tool, json.RawMessage(`{}`))
 					read <- fmt.Sprint(err)
-					return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+					return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 				})
 
 				f := fleetOf(t)

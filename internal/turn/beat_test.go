@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/lib/clock"
 	"github.com/seat-tenure/tenure/internal/lib/watchdog"
@@ -84,8 +85,8 @@ func (w *watched) limit(name string) time.Duration {
 func TestInboxIsWatchedWhileItWorks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, w := twinMail(t), &agent{}, &watched{now: map[string]time.Duration{}}
-		a.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
-			return turn.Echo{Delay: time.Hour}.Run(ctx, turn.Request{}, nil)
+		a.set(func(ctx context.Context, _ runner.Request, _ runner.Calls) (runner.Reply, error) {
+			return runner.Echo{Delay: time.Hour}.Run(ctx, runner.Request{}, nil)
 		})
 		s := f.boot("dev", a)
 		s.inboxes = turn.NewInboxes(s.worker, s.mail, nil, s.log.Logger())
@@ -114,7 +115,7 @@ func TestInboxIsWatchedWhileItWorks(t *testing.T) {
 // quick are agents whose turns take a minute at most.
 type quick struct{ *agent }
 
-func (quick) Longest() time.Duration { return time.Minute }
+func (quick) Traits() runner.Traits { return runner.Traits{Longest: time.Minute} }
 
 func (q quick) Agent(handle string) (turn.Agent, error) {
 	found, err := q.agent.Agent(handle)
@@ -141,16 +142,16 @@ func TestInboxBeatsWhileTheLogTakesNothing(t *testing.T) {
 			defer func() { d.kill(); d.conn.Faults.Settle(); _ = d.conn.Close() }()
 			d.admit(nil)
 			once := false
-			a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+			a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 				if once {
-					return turn.Reply{JSON: []byte(`{}`)}, nil
+					return runner.Reply{JSON: []byte(`{}`)}, nil
 				}
 				once = true
 				d.conn.Faults.Refuse(stream, ">", 4000, events.ErrUnavailable)
 				if stream == events.StreamMail {
-					return turn.Reply{JSON: []byte(`{}`)}, nil
+					return runner.Reply{JSON: []byte(`{}`)}, nil
 				}
-				return turn.Reply{}, errors.New("the provider is away")
+				return runner.Reply{}, errors.New("the provider is away")
 			})
 			if _, err := f.Op.Send(t.Context(), question("q")); err != nil {
 				t.Fatal(err)

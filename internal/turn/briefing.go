@@ -5,26 +5,19 @@ import (
 	"slices"
 	"strings"
 	"time"
-)
 
-// Briefing is what the turn line says about the circumstances of an attempt. It changes from turn to turn, so it is
-// kept out of a model's instructions, which endpoints cache.
-type Briefing struct {
-	Now      string `json:"now,omitempty"` // RFC 3339, in Timezone
-	Weekday  string `json:"weekday,omitempty"`
-	Timezone string `json:"timezone,omitempty"` // the company's
-	Readers  string `json:"readers,omitempty"`  // who reads the reply, in words for a model
-}
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+)
 
 // Brief sets the turn's Briefing. now is in the company's zone. postedIn completes the sentence "Your answer goes to",
 // as "a visitor in the web chat" does, and is "" if the reply is not posted.
 func (t *Turn) Brief(now time.Time, postedIn string, isSeat func(handle string) bool) {
-	t.Briefing = Briefing{
+	t.Briefing = runner.Briefing{
 		Now: now.Format(time.RFC3339), Weekday: now.Weekday().String(), Timezone: now.Location().String(),
 		Readers: cmp.Or(t.deliveredTo(postedIn), t.keptFor(isSeat)),
 	}
 	backToSender := postedIn != "" && len(t.Questions.Owed) == 0 && slices.Equal(t.People(), []string{t.Baggage.ReplyTo})
-	t.answersWriter = backToSender || t.Briefing.Readers == callerReads
+	t.AnswersWriter = backToSender || t.Briefing.Readers == callerReads
 }
 
 // deliveredTo says to whom the node passes the reply on; "" for nobody.
@@ -52,7 +45,7 @@ func (t *Turn) keptFor(isSeat func(handle string) bool) string {
 	if t.Resume != nil && len(t.Resume.Events) > 0 {
 		began = t.Resume.Events
 	}
-	fromCaller := func(e TriggerEvent) bool {
+	fromCaller := func(e runner.TriggerEvent) bool {
 		switch {
 		case e.Actor != "":
 			return true
@@ -64,10 +57,7 @@ func (t *Turn) keptFor(isSeat func(handle string) bool) string {
 	if slices.ContainsFunc(began, fromCaller) {
 		return callerReads
 	}
-	return nobodyWaits
+	return runner.NobodyWaits
 }
 
-const (
-	callerReads = "Whoever sent the mail that began this work may be waiting for your answer, or read it later. Write it for them."
-	nobodyWaits = "Nobody waits for your answer: it is only kept with the turn, where operators can look it up."
-)
+const callerReads = "Whoever sent the mail that began this work may be waiting for your answer, or read it later. Write it for them."

@@ -6,18 +6,19 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 func TestBriefing(t *testing.T) {
 	t.Parallel()
-	type mail = []turn.TriggerEvent
+	type mail = []runner.TriggerEvent
 	var (
-		caller   = turn.TriggerEvent{ID: "1", Sender: "shop:ann"}
-		schedule = turn.TriggerEvent{ID: "schedule:report:2026-12-26T12:00:00Z"}
-		hook     = turn.TriggerEvent{ID: "hook:github:1"}
-		seat     = turn.TriggerEvent{ID: "2", Sender: "cto"}
-		result   = turn.TriggerEvent{ID: "3", Type: "job_finished"}
+		caller   = runner.TriggerEvent{ID: "1", Sender: "shop:ann"}
+		schedule = runner.TriggerEvent{ID: "schedule:report:2026-12-26T12:00:00Z"}
+		hook     = runner.TriggerEvent{ID: "hook:github:1"}
+		seat     = runner.TriggerEvent{ID: "2", Sender: "cto"}
+		result   = runner.TriggerEvent{ID: "3", Type: "job_finished"}
 		owed     = func(seats ...string) (q events.Questions) {
 			for _, s := range seats {
 				q.Owed = append(q.Owed, events.OpenQuestion{From: s})
@@ -45,9 +46,9 @@ func TestBriefing(t *testing.T) {
 		"a schedule's job resumes": {events: mail{result}, began: mail{schedule}, want: nobody},
 		"an answer on its own":     {events: mail{seat}, questions: events.Questions{Asked: 1}, want: mayWait},
 	} {
-		tn := turn.Turn{Request: turn.Request{Events: c.events}, Questions: c.questions}
+		tn := turn.Turn{Request: runner.Request{Events: c.events}, Questions: c.questions}
 		if c.began != nil {
-			tn.Resume = &turn.Resume{Events: c.began}
+			tn.Resume = &runner.Resume{Events: c.began}
 		}
 		noon := time.Date(2026, 12, 26, 12, 0, 0, 0, time.UTC)
 		tn.Brief(noon.In(time.FixedZone("Pacific/Auckland", 13*3600)), c.postedIn, func(handle string) bool { return handle == "cto" })

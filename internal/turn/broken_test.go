@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -27,7 +28,7 @@ type recorder struct {
 func (r *recorder) Open(t *turn.Turn) {
 	for i, c := range r.calls {
 		if c.Outcome != events.CallRefused {
-			c.Leads = slices.ContainsFunc(t.Events, func(e turn.TriggerEvent) bool { return e.ID == r.first[i] })
+			c.Leads = slices.ContainsFunc(t.Events, func(e runner.TriggerEvent) bool { return e.ID == r.first[i] })
 			t.Before = append(t.Before, c)
 		}
 	}
@@ -83,11 +84,11 @@ func TestW1MailOfABatch(t *testing.T) {
 				mail("e1", "c")
 				mail("e2", "c")
 				fails := c.fails
-				a.set(func(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 					if req.Events[0].ID == "other" {
 						<-time.After(5 * time.Second)
 						mail("e3", "c")
-						return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+						return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 					}
 					for i := range req.Events {
 						if _, err := calls.Call(ctx, strconv.Itoa(i), tool.NameSend, json.RawMessage(`{"to":"ops"}`)); err != nil {
@@ -98,12 +99,12 @@ func TestW1MailOfABatch(t *testing.T) {
 						}
 					}
 					if fails--; fails < 0 {
-						return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+						return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 					}
 					if c.joins {
 						mail("other", "")
 					}
-					return turn.Reply{}, errors.New("broke")
+					return runner.Reply{}, errors.New("broke")
 				})
 				sit(t, f, a, func(w *turn.Worker) { w.Memory = &recorder{} })
 				f.Advance(time.Minute)
@@ -127,11 +128,11 @@ func afterBreak(t *testing.T, of tool.Tool, made *int, again bool) (what string)
 	synctest.Test(t, func(t *testing.T) {
 		what = "gives up"
 		f, a := fleetOf(t), &agent{again: again}
-		a.set(func(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 			value, err := calls.Call(ctx, "1", of.Name, json.RawMessage(`{}`))
 			switch {
 			case req.Attempt == 1:
-				return turn.Reply{}, errors.New("broke")
+				return runner.Reply{}, errors.New("broke")
 			case *made == 2:
 				what = "repeats"
 			case err == nil && strings.Contains(string(value), "done"):
@@ -139,7 +140,7 @@ func afterBreak(t *testing.T, of tool.Tool, made *int, again bool) (what string)
 			case errcode.Of(err) != nil && strings.Contains(err.Error(), "may have made this call"):
 				what = "reports"
 			}
-			return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+			return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 		})
 		sit(t, f, a, func(w *turn.Worker) {
 			w.Memory, w.Tools = &recorder{}, func(context.Context, string) []tool.Tool { return []tool.Tool{of} }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -67,7 +68,7 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	if err := c.fence(); err != nil {
 		return nil, err
 	}
-	args, is := object(args)
+	args, is := runner.ArgsObject(args)
 	if !is { // else the record would say that it may have been made
 		return nil, tool.Refuse(name, "nothing was done, because the arguments are not a JSON object: write them again")
 	}
@@ -160,16 +161,6 @@ func (c *fencedCalls) doRecorded(ctx context.Context, t tool.Tool, call events.O
 	return value, err
 }
 
-// object returns the arguments of a call as a JSON object, which tools and endpoints need. For null it returns an empty
-// one. For anything else that is not an object it does so too, and reports false.
-func object(args json.RawMessage) (_ json.RawMessage, is bool) {
-	var o map[string]json.RawMessage
-	if err := json.Unmarshal(args, &o); o == nil || err != nil {
-		return json.RawMessage(`{}`), err == nil
-	}
-	return args, true
-}
-
 // do has the tool do a call.
 func (c *fencedCalls) do(ctx context.Context, t tool.Tool, name string, args json.RawMessage, of *events.CallRepeat) (value json.RawMessage, outcome events.CallOutcome, err error) {
 	began := time.Now()
@@ -177,24 +168,10 @@ func (c *fencedCalls) do(ctx context.Context, t tool.Tool, name string, args jso
 	ctx, span := tracing.StartTool(ctx, t.Name)
 	defer func() { span.End(callErrorType(outcome)) }()
 	value, err = c.tools.Repeat(tool.WithFence(ctx, c.fence), name, args, of)
-	outcome = callOutcome(err)
+	outcome = runner.CallOutcome(err)
 	c.called(t, outcome, time.Since(began))
 	c.report(ctx, t, err)
 	return value, outcome, err
-}
-
-func callOutcome(err error) events.CallOutcome {
-	var unheard *tool.UnheardError
-	switch {
-	case err == nil:
-		return events.CallMade
-	case errors.As(err, &unheard):
-		return events.CallUnknown
-	case errcode.Of(err) != nil:
-		return events.CallRefused
-	default:
-		return events.CallFailed
-	}
 }
 
 // admit numbers a call, and attests it.
@@ -221,7 +198,7 @@ func (c *fencedCalls) begin(ctx context.Context, t tool.Tool, call events.Outsid
 		return err
 	})
 	if errors.Is(err, job.ErrTaken) {
-		err = fmt.Errorf("%w: %w: %w", ErrFenced, ErrStoppedByPerson, err)
+		err = fmt.Errorf("%w: %w: %w", runner.ErrFenced, runner.ErrStoppedByPerson, err)
 	}
 	return call, err
 }
@@ -233,7 +210,7 @@ func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why er
 	defer concluded()
 
 	if why != nil {
-		ended.Why = events.Shorten(why.Error(), maxWhy)
+		ended.Why = events.Shorten(why.Error(), runner.MaxWhy)
 	}
 	ended.Ended = time.Now().UTC()
 	if ended.Outcome != events.CallRefused {
@@ -250,8 +227,5 @@ func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why er
 	c.memory.Called(ctx, c.turn, ended)
 }
 
-// rewords reports whether a runner's agent words things differently in each run.
-func rewords(r Runner) bool {
-	agent, ok := r.(interface{ Rewords() bool })
-	return ok && agent.Rewords()
-}
+// rewords reports whether a runner's agent words things differently in each run. r is nil where no agent runs.
+func rewords(r runner.Runner) bool { return r != nil && r.Traits().UsesModel }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -91,17 +93,17 @@ func TestCallsAreRecordedFirst(t *testing.T) {
 		"one with null":             {"order null", nil, false, []string{"record order{}" + mail, "call", `made {"id":7}`}, `{"id":7}`},
 		"one with a text":           {`order "paper"`, nil, false, nil, "not a JSON object"},
 		"one that is not recorded":  {"order", errors.New("no room"), false, []string{"record order{}" + mail}, "no room"},
-		"one that the seat outruns": {"order", nil, true, []string{"record order{}" + mail, "refused " + turn.ErrFenced.Error() + ": moved"}, "moved"},
+		"one that the seat outruns": {"order", nil, true, []string{"record order{}" + mail, "refused " + runner.ErrFenced.Error() + ": moved"}, "moved"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, a, d := fleetOf(t), &agent{}, &diary{refuse: c.refuse}
 				read := make(chan string, 9)
-				a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 					name, args, _ := strings.Cut(c.tool, " ")
 					value, err := calls.Call(ctx, "1", name, json.RawMessage(cmp.Or(args, "{}")))
 					read <- fmt.Sprint(string(value), err)
-					return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+					return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 				})
 				seat := sit(t, f, a, func(w *turn.Worker) { w.Memory, w.Tools = d, d.tools })
 				if c.lost {
@@ -125,13 +127,13 @@ func TestCallsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, d := fleetOf(t), &agent{}, &diary{}
 		made := make(chan int, 9)
-		a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 			n := 0
 			for errcode.Of(func() error { _, err := calls.Call(ctx, "1", "order", json.RawMessage(`{}`)); return err }()) == nil {
 				n++
 			}
 			made <- n
-			return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+			return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 		})
 		sit(t, f, a, func(w *turn.Worker) { w.Memory, w.Tools = d, d.tools })
 		send(t, f, "e1")
@@ -154,21 +156,21 @@ func TestBrokenAgain(t *testing.T) {
 		"an error":                     {func() error { return errors.New("broke") }, true, true, 2},
 		"a panic":                      {func() error { panic("broke") }, true, true, 1},
 		"an agent that acts by itself": {func() error { return errors.New("broke") }, false, false, 1},
-		"one that never started":       {func() error { return &turn.StartError{Program: "x", Err: errors.New("none")} }, false, false, 2},
+		"one that never started":       {func() error { return &program.StartError{Program: "x", Err: errors.New("none")} }, false, false, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, a, d := fleetOf(t), &agent{again: c.again, acts: !c.calls}, &diary{before: []tool.Past{{Tool: "order"}}}
 				told := make(chan int, 9)
-				a.set(func(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 					if told <- len(req.Before); req.Attempt > 1 {
-						return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+						return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 					}
 					var err error
 					if c.calls {
 						_, err = calls.Call(ctx, "1", "order", json.RawMessage(`{}`))
 					}
-					return turn.Reply{}, errors.Join(err, c.breaks())
+					return runner.Reply{}, errors.Join(err, c.breaks())
 				})
 				sit(t, f, a, func(w *turn.Worker) { w.Memory, w.Tools = d, d.tools })
 				send(t, f, "e1")
@@ -189,11 +191,11 @@ func TestDetachedAfterItActed(t *testing.T) {
 			f, d := fleetOf(t), &diary{}
 			acted := make(chan struct{}, 1)
 			first := &agent{again: again}
-			first.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+			first.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 				_, _ = calls.Call(ctx, "1", "order", json.RawMessage(`{}`))
 				acted <- struct{}{}
 				<-ctx.Done()
-				return turn.Reply{}, context.Cause(ctx)
+				return runner.Reply{}, context.Cause(ctx)
 			})
 			remembers := func(w *turn.Worker) { w.Memory, w.Tools = d, d.tools }
 			s := sit(t, f, first, remembers)

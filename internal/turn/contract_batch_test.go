@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -22,12 +23,12 @@ func contractPartitions(t *testing.T, f *mailFleet) {
 	f.send("dev", "b", "b2", "b2") // twice: it runs once
 	a := &agent{}
 	failed := false
-	a.set(func(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+	a.set(func(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 		if req.Events[0].ID == "a1" && !failed {
 			failed = true
-			return turn.Reply{}, errors.New("no")
+			return runner.Reply{}, errors.New("no")
 		}
-		return turn.Reply{JSON: []byte(`{}`)}, nil
+		return runner.Reply{JSON: []byte(`{}`)}, nil
 	})
 	s := f.boot("dev", a)
 	s.hold()
@@ -61,10 +62,10 @@ func contractUnfinishedBatch(t *testing.T, f *mailFleet) {
 	f.send("dev", "c", "e1", "e2")
 	a := &agent{}
 	started := make(chan struct{})
-	a.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
+	a.set(func(ctx context.Context, _ runner.Request, _ runner.Calls) (runner.Reply, error) {
 		close(started)
 		<-ctx.Done()
-		return turn.Reply{}, context.Cause(ctx)
+		return runner.Reply{}, context.Cause(ctx)
 	})
 	s := f.sit("dev", a)
 	<-started
@@ -85,12 +86,12 @@ func contractSingles(t *testing.T, f *mailFleet) {
 	f.send("dev", "c", "good1", "bad", "good2")
 	a := &agent{}
 	left := 3
-	a.set(func(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
-		if slices.ContainsFunc(req.Events, func(e turn.TriggerEvent) bool { return e.ID == "bad" }) && left > 0 {
+	a.set(func(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
+		if slices.ContainsFunc(req.Events, func(e runner.TriggerEvent) bool { return e.ID == "bad" }) && left > 0 {
 			left--
-			return turn.Reply{}, errors.New("no")
+			return runner.Reply{}, errors.New("no")
 		}
-		return turn.Reply{JSON: []byte(`{}`)}, nil
+		return runner.Reply{JSON: []byte(`{}`)}, nil
 	})
 	f.sit("dev", a)
 	f.ran(a, "good1+bad+good2", "good1+bad+good2", "good1", "bad", "good2", "bad")
@@ -104,7 +105,7 @@ func contractBudget(t *testing.T, f *mailFleet) {
 	f.send("dev", "", "deadly", "next")
 	a := &agent{}
 	s := f.boot("dev", a)
-	for range turn.Budget / 5 {
+	for range runner.MaxAttempts / 5 {
 		s.hold() // a new tenure, as after a restart
 		seq := s.boxes[events.Inbox].Cursor().Read
 		if seq == 0 {
@@ -138,7 +139,7 @@ func contractBudget(t *testing.T, f *mailFleet) {
 			t.Errorf("its history has %+v", h)
 		}
 	}
-	if dead.Attempts != turn.Budget || dead.EventID != "deadly" || tries < 15 {
+	if dead.Attempts != runner.MaxAttempts || dead.EventID != "deadly" || tries < 15 {
 		t.Errorf("parked after %d attempts with a history of %d: %+v", dead.Attempts, tries, dead.History)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/sagas"
 )
 
@@ -21,12 +21,12 @@ func contractDetach(t *testing.T, f *mailFleet) {
 	f.send("dev", "", "e1", "e2", "e3", "e4", "e5")
 	first := &agent{}
 	started := make(chan struct{}, 8)
-	first.set(func(ctx context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+	first.set(func(ctx context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 		if started <- struct{}{}; req.Events[0].ID == "e2" {
 			<-ctx.Done() // the second is cut off
-			return turn.Reply{}, context.Cause(ctx)
+			return runner.Reply{}, context.Cause(ctx)
 		}
-		return turn.Reply{JSON: []byte(`{}`)}, nil
+		return runner.Reply{JSON: []byte(`{}`)}, nil
 	})
 	s := f.sit("dev", first)
 	<-started
@@ -65,10 +65,10 @@ func contractEveryDetach(t *testing.T, f *mailFleet) {
 		f.register(handle)
 		f.send(handle, "", "e1", "e2", "e3", "e4", "e5")
 		first, started, finish := &agent{}, make(chan struct{}), make(chan struct{})
-		first.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		first.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 			started <- struct{}{}
 			<-finish
-			return turn.Reply{JSON: []byte(`{}`)}, nil
+			return runner.Reply{JSON: []byte(`{}`)}, nil
 		})
 		conn := f.open()
 		s := stationOf(t, conn, events.Incarnation(fmt.Sprintf("n:%08x", 0xd000+i)), handle, first)
@@ -131,10 +131,10 @@ func contractDefer(t *testing.T, f *mailFleet) {
 func contractNamedHolds(t *testing.T, f *mailFleet) {
 	a, othersWork := &agent{}, f.neighbour()
 	started, finish := make(chan struct{}), make(chan struct{})
-	a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+	a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 		started <- struct{}{}
 		<-finish
-		return turn.Reply{JSON: []byte(`{}`)}, nil
+		return runner.Reply{JSON: []byte(`{}`)}, nil
 	})
 	s := f.boot("dev", a)
 	s.hold()
@@ -235,23 +235,23 @@ func contractFormerHolder(t *testing.T, f *mailFleet) {
 		id := fmt.Sprint("failed-", failed)
 		late := &agent{}
 		started, finish := make(chan struct{}), make(chan struct{})
-		late.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		late.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 			close(started)
 			<-finish
 			if failed {
-				return turn.Reply{}, errors.New("no")
+				return runner.Reply{}, errors.New("no")
 			}
-			return turn.Reply{}, turn.ErrFenced // its fence finds out
+			return runner.Reply{}, runner.ErrFenced // its fence finds out
 		})
 		former := f.sit("dev", late)
 		f.send("dev", "", id)
 		<-started
 		slow := &agent{}
 		begun := make(chan struct{})
-		slow.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
+		slow.set(func(ctx context.Context, _ runner.Request, _ runner.Calls) (runner.Reply, error) {
 			close(begun)
 			<-ctx.Done()
-			return turn.Reply{}, context.Cause(ctx)
+			return runner.Reply{}, context.Cause(ctx)
 		})
 		successor := f.sit("dev", slow)
 		<-begun

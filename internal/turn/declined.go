@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 // declined reports whether a model or a content filter has refused the attempt for good.
@@ -35,4 +36,10 @@ func (a *attempt) remembered() *Turn {
 		t.Events[i].Data = data
 	}
 	return &t
+}
+
+// tooLong reports whether the attempt fails its mail for good, as one does whose reply is too large to be kept. Another
+// attempt would cost as much, and most likely write the same.
+func (a *attempt) tooLong() bool {
+	return errors.Is(a.err, runner.ErrTooLong) && a.mayFailForGood()
 }

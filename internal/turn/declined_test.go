@@ -2,7 +2,6 @@ package turn_test
 
 import (
 	"context"
-	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -11,7 +10,8 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -19,7 +19,7 @@ import (
 func filtersRude() responder {
 	return func(_ context.Context, request string) *http.Response {
 		if strings.Contains(request, "rude") {
-			return response(http.StatusBadRequest, `{"error":{"code":"content_filter"}}`)
+			return runnertest.Response(http.StatusBadRequest, `{"error":{"code":"content_filter"}}`)
 		}
 		return nil
 	}
@@ -69,7 +69,7 @@ func TestStoppedWorkIsNotRepeated(t *testing.T) {
 	stops := func() responder {
 		return func(_ context.Context, request string) *http.Response {
 			if strings.Contains(request, "rogue") {
-				return response(http.StatusForbidden, `{"error":{"code":"misalignment_policy_violation"}}`)
+				return runnertest.Response(http.StatusForbidden, `{"error":{"code":"misalignment_policy_violation"}}`)
 			}
 			return nil
 		}
@@ -92,7 +92,7 @@ func TestDeclinedReflectionIsTriedAgain(t *testing.T) {
 }
 
 func TestOnlyTheMemoryOfADeclinedTurnLosesItsMail(t *testing.T) {
-	tn := &turn.Turn{Request: turn.Request{Events: []turn.TriggerEvent{{Data: []byte(`"rude"`)}}}}
+	tn := &turn.Turn{Request: runner.Request{Events: []runner.TriggerEvent{{Data: []byte(`"rude"`)}}}}
 	turn.Decline(tn, events.Mail{})
 	if string(tn.Events[0].Data) != `"rude"` {
 		t.Errorf("the turn has the mail %s", tn.Events[0].Data)
@@ -123,7 +123,30 @@ func TestDeclinedTurnIsRememberedWithoutItsMail(t *testing.T) {
 			t.Errorf("it remembers %s and %s", declined, other)
 		}
 	})
-	if turn.KeepsExchange(llm.ErrDeclined) || !turn.KeepsExchange(io.EOF) {
-		t.Error("the history is to have the messages of a failed run, unless it was declined")
+}
+
+func TestOnlyTheMailOfABatchWhoseReplyIsTooLongFails(t *testing.T) {
+	failsAsTooLong := func(w *turn.Worker) {
+		a := w.Agents.(*agent)
+		model := a.do
+		a.set(func(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
+			reply, err := model(ctx, req, calls)
+			if err != nil {
+				return reply, runner.ErrTooLong
+			}
+			return reply, nil
+		})
 	}
+
+	atBothWidths(t, filtersRude, func(h *helpdesk) {
+		for _, mail := range [][2]string{{"a.0", "Hello"}, {"a.1", "first"}, {"a.2", "rude"}, {"a.3", "last"}} {
+			h.write(mail[0], mail[1])
+		}
+
+		h.expect(10*time.Second, events.OutcomeDone, "a.1", "a.3")
+		h.expect(0, events.OutcomeFailed, "a.2")
+		if h.asked("first") == 1 {
+			h.t.Error("the mail was never in a batch")
+		}
+	}, failsAsTooLong)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 // Delayed reports whether a seat on this node starts no turn for now: it is paused, or waits at a cap, at a rate limit or
@@ -18,8 +19,8 @@ func (x *Inboxes) Delayed(handle string) (until time.Time, delayed bool) {
 		return time.Time{}, false
 	}
 	if wait := b.gate.lasting(); wait != nil {
-		if wait.expected.After(wait.Until) {
-			return wait.expected, true
+		if wait.Expected.After(wait.Until) {
+			return wait.Expected, true
 		}
 		return wait.Until, true
 	}
@@ -28,7 +29,7 @@ func (x *Inboxes) Delayed(handle string) (until time.Time, delayed bool) {
 }
 
 // lasting returns the seat's wait, or nil. A wait is renewed just after it has ended, so it counts for a second more.
-func (g *gate) lasting() *WaitError {
+func (g *gate) lasting() *runner.WaitError {
 	if wait := g.wait.Load(); wait != nil && time.Since(wait.Until) < time.Second {
 		return wait
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -29,20 +30,22 @@ type desk struct {
 // agent is the runner of every seat: it does what the test says and notes runs.
 type agent struct {
 	mu   sync.Mutex
-	do   func(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) // guarded by mu
-	runs []turn.Request                                                                    // guarded by mu
-	gone error                                                                             // there is no agent; guarded by mu
+	do   func(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) // guarded by mu
+	runs []runner.Request                                                                        // guarded by mu
+	gone error                                                                                   // there is no agent; guarded by mu
 
 	again, acts bool // see turn.Agent
 }
 
-func (a *agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*agent) Traits() runner.Traits { return runner.Traits{} }
+
+func (a *agent) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	a.mu.Lock()
 	a.runs = append(a.runs, req)
 	do := a.do
 	a.mu.Unlock()
 	if do == nil {
-		return turn.Reply{JSON: json.RawMessage(`{"ok":true}`)}, nil
+		return runner.Reply{JSON: json.RawMessage(`{"ok":true}`)}, nil
 	}
 	return do(ctx, req, calls)
 }
@@ -60,7 +63,7 @@ func (a *agent) leave(gone error) {
 	a.gone = gone
 }
 
-func (a *agent) set(do func(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error)) {
+func (a *agent) set(do func(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.do = do

@@ -8,8 +8,8 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
-	"github.com/seat-tenure/tenure/internal/turn/turnhooks"
 )
 
 // DocumentsFunc returns, as JSON, the passages of a seat's documents that match the data of some mail. It returns nil for a
@@ -28,7 +28,7 @@ func (w *Worker) openDocuments(ctx context.Context, t *Turn) {
 	}
 	all := t.Events
 	if t.Resume != nil { // the result of a job does not say what the customer has asked
-		all = slices.Concat(t.Resume.Events, slices.DeleteFunc(slices.Clone(all), func(e TriggerEvent) bool { return e.Type == events.JobFinished }))
+		all = slices.Concat(t.Resume.Events, slices.DeleteFunc(slices.Clone(all), func(e runner.TriggerEvent) bool { return e.Type == events.JobFinished }))
 	}
 	mail := make([]json.RawMessage, len(all))
 	for i, e := range all {
@@ -36,7 +36,7 @@ func (w *Worker) openDocuments(ctx context.Context, t *Turn) {
 	}
 
 	step := events.TurnStep{Kind: events.StepDocuments, At: time.Now()}
-	passages, err := w.Documents(turnhooks.WithEarlier(ctx, t.earlier), t.Seat, mail)
+	passages, err := w.Documents(withEarlier(ctx, t.earlier), t.Seat, mail)
 	switch {
 	case err != nil:
 		t.Documents, step.Error = documentsUnknown, err.Error()
@@ -52,7 +52,7 @@ func (w *Worker) openDocuments(ctx context.Context, t *Turn) {
 
 // earlier returns what was said before in the turn's conversation. It comes from the seat's memory, so it moves with the
 // seat, stays within the turn's scope, and lacks what was forgotten or erased.
-func (t *Turn) earlier() (said []turnhooks.Said) {
+func (t *Turn) earlier() (said []Said) {
 	if t.Recollection == nil {
 		return nil
 	}
@@ -62,8 +62,28 @@ func (t *Turn) earlier() (said []turnhooks.Said) {
 		if i > 0 && slices.Contains(e.EventIDs, job.UndeliveredID(episodes[i-1])) { // a note of ours, which nobody has said
 			continue
 		}
-		said = append(said, turnhooks.Said{Asked: e.Asked, Answered: e.Answered})
+		said = append(said, Said{Asked: e.Asked, Answered: e.Answered})
 	}
 
 	return said
+}
+
+// Said is what a seat remembers of one turn, in the form that an episode has.
+type Said struct{ Asked, Answered string }
+
+type earlierKey struct{}
+
+// withEarlier lets a DocumentsFunc read the earlier turns of the conversation. read
+// is called only on demand, so a seat without documents pays nothing for it.
+func withEarlier(ctx context.Context, read func() []Said) context.Context {
+	return context.WithValue(ctx, earlierKey{}, read)
+}
+
+// Earlier returns those turns, the oldest first.
+func Earlier(ctx context.Context) []Said {
+	if read, given := ctx.Value(earlierKey{}).(func() []Said); given {
+		return read()
+	}
+
+	return nil
 }

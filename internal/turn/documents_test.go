@@ -7,20 +7,21 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 func TestDocumentsAreChosenByTheMailThatBeganTheWork(t *testing.T) {
-	asked := turn.TriggerEvent{Type: events.ExternalNotification, Data: []byte(`"asked"`)}
+	asked := runner.TriggerEvent{Type: events.ExternalNotification, Data: []byte(`"asked"`)}
 	for name, c := range map[string]struct {
-		req  turn.Request
+		req  runner.Request
 		err  error
 		want string
 	}{
-		"mail":         {turn.Request{Events: []turn.TriggerEvent{asked}}, nil, `["asked"]`},
-		"a job's end":  {turn.Request{Events: []turn.TriggerEvent{{Type: events.JobFinished, Data: []byte(`"made"`)}}, Resume: &turn.Resume{Events: []turn.TriggerEvent{asked}}}, nil, `["asked"]`},
-		"a reflection": {turn.Request{Events: []turn.TriggerEvent{{Type: events.ReflectionDue}}}, nil, ``},
-		"no estate":    {turn.Request{Events: []turn.TriggerEvent{asked}}, events.ErrUnavailable, `null`},
+		"mail":         {runner.Request{Events: []runner.TriggerEvent{asked}}, nil, `["asked"]`},
+		"a job's end":  {runner.Request{Events: []runner.TriggerEvent{{Type: events.JobFinished, Data: []byte(`"made"`)}}, Resume: &runner.Resume{Events: []runner.TriggerEvent{asked}}}, nil, `["asked"]`},
+		"a reflection": {runner.Request{Events: []runner.TriggerEvent{{Type: events.ReflectionDue}}}, nil, ``},
+		"no estate":    {runner.Request{Events: []runner.TriggerEvent{asked}}, events.ErrUnavailable, `null`},
 	} {
 		w := &turn.Worker{Log: slog.New(slog.DiscardHandler), Documents: func(_ context.Context, _ string, mail []json.RawMessage) (json.RawMessage, error) {
 			echo, _ := json.Marshal(mail)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/projections/erasure"
 )
 
@@ -70,8 +71,8 @@ var errSharedTurnErased = errors.New("its turn was stopped because another sende
 // finishErased ends an attempt that has erased mail, and keeps nothing of it. That mail is skipped when it is read
 // again. The other mail runs again, knowing the calls that were made, or fails if the agent acts without calls.
 func (w *Worker) finishErased(ctx context.Context, a *attempt) disposition {
-	a.err = ErrStoppedByPerson // the agent's own error may quote the mail
-	if a.due != nil {          // else its control mail would start this turn for ever
+	a.err = runner.ErrStoppedByPerson // the agent's own error may quote the mail
+	if a.due != nil {                 // else its control mail would start this turn for ever
 		if err := insist(ctx, a.due.Erase); err != nil {
 			a.log.Warn(logJobUnrecorded, keyErr, err)
 			return w.finish(ctx, a, outcomeOf(result{})) // a failure, which counts against the budget
@@ -117,7 +118,7 @@ func (x *Inboxes) StopErased(ctx context.Context) error {
 	}
 	for _, f := range found {
 		f.halted.Store(true)
-		f.end(ErrStoppedByPerson)
+		f.end(runner.ErrStoppedByPerson)
 	}
 	found = append(found, x.late.stop(func(seat string, f *flight) bool { return x.worker.erased(seat, f.mail, f.chains) })...)
 	if len(found) == 0 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -72,9 +73,9 @@ func (*erasing) HasPosition(uint64) bool        { return false }
 // duringTurnOf returns an erasure that begins while the agent works on its first reply.
 func duringTurnOf(a *agent) *erasing {
 	e := &erasing{}
-	a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+	a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 		e.begun.Store(true)
-		return turn.Reply{JSON: []byte(`"done"`)}, nil
+		return runner.Reply{JSON: []byte(`"done"`)}, nil
 	})
 	return e
 }
@@ -109,9 +110,9 @@ func TestErasureDuringATurn(t *testing.T) {
 func TestTheErrorOfAnErasedTurnIsNotLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, e := fleetOf(t), &agent{}, &erasing{}
-		a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 			e.begun.Store(true)
-			return turn.Reply{}, errors.New("her words")
+			return runner.Reply{}, errors.New("her words")
 		})
 		send(t, f, "hers")
 		d := sit(t, f, a, func(w *turn.Worker) { w.Erasures = e })
@@ -185,9 +186,9 @@ func TestErasureDuringAResumeEndsTheJob(t *testing.T) {
 func TestNothingIsCompletedIfErasedMailCannotBeFreed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, e, erased := fleetOf(t), &agent{acts: true}, &erasing{}, make(chan struct{})
-		a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 			<-erased
-			return turn.Reply{JSON: []byte(`"done"`)}, nil
+			return runner.Reply{JSON: []byte(`"done"`)}, nil
 		})
 		sayIn(t, f, "c", "hers")
 		sayIn(t, f, "c", "his")

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
@@ -95,9 +96,9 @@ func (a *attempt) completion(o outcome) events.TurnCompleted {
 			c.AlsoAnswered = a.turn.AlsoAnswered
 		}
 	case events.OutcomeStopped:
-		c.Why = ErrStoppedByPerson.Error()
+		c.Why = runner.ErrStoppedByPerson.Error()
 	case events.OutcomeFailed:
-		c.Why = events.Shorten(a.err.Error(), maxWhy)
+		c.Why = events.Shorten(a.err.Error(), runner.MaxWhy)
 	}
 	return c
 }
@@ -113,14 +114,14 @@ func (a *attempt) logEnding(o outcome) {
 	case EndStopped:
 		a.log.Warn(logTurnStopped, keyErr, why)
 	case EndPanicked:
-		p, _ := errors.AsType[*panicked](a.err)
+		p, _ := errors.AsType[*runner.PanicError](a.err)
 		if a.due != nil {
-			a.log.Error(logResumePanicked, "panic", p.value, "stack", string(p.stack))
+			a.log.Error(logResumePanicked, "panic", p.Value, "stack", string(p.Stack))
 		} else {
-			a.log.Error(logPanicked, "panic", p.value, "stack", string(p.stack))
+			a.log.Error(logPanicked, "panic", p.Value, "stack", string(p.Stack))
 		}
 		if a.ran { // in addition, because alerts match the other names
-			a.log.Error(logPhasePanicked, "panic", p.value, "stack", string(p.stack))
+			a.log.Error(logPhasePanicked, "panic", p.Value, "stack", string(p.Stack))
 		}
 		a.log.Error(logGuardBreach, "kind", "unhandled_exception", keyErr, why)
 	case EndBroke:
@@ -154,7 +155,7 @@ func (w *Worker) commit(ctx context.Context, a *attempt) disposition {
 		return proceed
 	}
 	a.log.Warn(logJobUnrecorded, keyErr, err)
-	if errors.Is(err, ErrFenced) || ctx.Err() != nil {
+	if errors.Is(err, runner.ErrFenced) || ctx.Err() != nil {
 		return deferred
 	}
 	return w.record(ctx, a.box.m, commands.Settlement{Nak: seqsOf(a.todo), Why: err.Error()}, aborted)
@@ -232,8 +233,8 @@ func (w *Worker) complete(ctx context.Context, m *commands.Mailbox, c events.Tur
 
 // storable says why a completion cannot keep a reply, or nil.
 func storable(reply json.RawMessage) error {
-	if len(reply) > maxReply {
-		return fmt.Errorf("its reply of %d bytes is over the %d that are kept", len(reply), maxReply)
+	if len(reply) > runner.MaxReply {
+		return fmt.Errorf("its reply of %d bytes is over the %d that are kept", len(reply), runner.MaxReply)
 	}
 	if err := events.ValidData(reply); err != nil {
 		return fmt.Errorf("its reply is not kept, because it is %w", err)

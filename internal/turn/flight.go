@@ -3,12 +3,12 @@ package turn
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/sagas"
@@ -48,9 +48,7 @@ func (g *gate) begin(ctx context.Context, a *attempt) (context.Context, *flight)
 	t := a.turn
 	ctx, end := context.WithCancelCause(ctx)
 	f := &flight{mail: t.mail(), chains: t.chains(), conversation: t.Conversation(), began: t.Began, end: end, done: make(chan struct{})}
-	if program, is := a.agent.Runner.(fmt.Stringer); is {
-		f.program = clip(program.String(), maxWhy)
-	}
+	f.program = clip(a.agent.Runner.Traits().Name, runner.MaxWhy)
 	f.move.possible = a.continues()
 	f.opening.Store(a.due != nil)
 	t.flight, f.reflects = f, t.Events[0].Type == events.ReflectionDue
@@ -59,7 +57,7 @@ func (g *gate) begin(ctx context.Context, a *attempt) (context.Context, *flight)
 	g.flights = append(g.flights, f)
 	if g.paused.stop && g.holds.Has(sagas.HoldPause) { // the stop came when the turn was admitted and had not begun
 		g.paused.found = append(g.paused.found, f)
-		end(ErrStoppedByPerson)
+		end(runner.ErrStoppedByPerson)
 	}
 	return ctx, f
 }
@@ -67,7 +65,7 @@ func (g *gate) begin(ctx context.Context, a *attempt) (context.Context, *flight)
 // over notes how the turn ended.
 func (f *flight) over(err error) {
 	f.end(nil)
-	f.took, f.stopped = time.Since(f.began), errors.Is(err, ErrStoppedByPerson)
+	f.took, f.stopped = time.Since(f.began), errors.Is(err, runner.ErrStoppedByPerson)
 	if errors.Is(err, subprocess.ErrAlive) {
 		f.left = err
 	}
@@ -105,7 +103,7 @@ func (g *gate) pause(position uint64, stop bool, processes *int) {
 			return
 		}
 		for _, f := range g.flights {
-			f.end(ErrStoppedByPerson)
+			f.end(runner.ErrStoppedByPerson)
 		}
 	})
 }
@@ -150,7 +148,7 @@ func (x *Inboxes) Pause(handle string, position uint64, stop bool) {
 	}
 	b.gate.pause(position, stop, processes)
 	if stop {
-		x.Programs.stop(handle, ErrStoppedByPerson)
+		x.Programs.Stop(handle, runner.ErrStoppedByPerson)
 	}
 }
 
@@ -184,7 +182,7 @@ func (x *Inboxes) StopConversation(ctx context.Context, handle string, epoch uin
 	}
 	for _, f := range found {
 		f.halted.Store(true)
-		f.end(ErrStoppedByPerson)
+		f.end(runner.ErrStoppedByPerson)
 	}
 	return awaitFlights(ctx, found), nil
 }
@@ -201,7 +199,7 @@ func (x *Inboxes) found(ctx context.Context, handle string, epoch, position uint
 		p = b.gate.lastPause() // with the turns that were admitted and had not begun
 	}
 	if len(p.found) == 0 || p.position < position {
-		if !x.Programs.settle(ctx, handle) {
+		if !x.Programs.Settle(ctx, handle) {
 			return PauseFound{State: FoundEnding, Why: "its kept program was told to end and has not yet"}, nil
 		}
 		err := x.started.Ended(ctx, handle) // a turn before may have left something
@@ -216,7 +214,7 @@ func (x *Inboxes) found(ctx context.Context, handle string, epoch, position uint
 		return told, nil
 	}
 	told := awaitFlights(ctx, p.found)
-	if told.Processes = p.processes; told.State != FoundEnding && !x.Programs.settle(ctx, handle) {
+	if told.Processes = p.processes; told.State != FoundEnding && !x.Programs.Settle(ctx, handle) {
 		told.State, told.Why = FoundEnding, notEnded
 	}
 	return told, nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/seat"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -49,9 +50,9 @@ func (p *person) found() turn.PauseFound {
 }
 
 // absorbed is an agent that calls nothing and hears nothing but its end.
-func absorbed(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
+func absorbed(ctx context.Context, _ runner.Request, _ runner.Calls) (runner.Reply, error) {
 	<-ctx.Done()
-	return turn.Reply{}, ctx.Err()
+	return runner.Reply{}, ctx.Err()
 }
 
 // TestF4StopEndsATurnThatNeverCalls: a person's stop ends the turn under way, even if it makes no call. Its

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/lane"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/sagas"
 )
 
@@ -26,7 +27,7 @@ type gate struct {
 	opened time.Time  // when the tenure came up
 	late   *lateCalls // the node's
 
-	wait atomic.Pointer[WaitError] // the newest; it may be over
+	wait atomic.Pointer[runner.WaitError] // the newest; it may be over
 }
 
 func newGate() *gate { return &gate{change: make(chan struct{}), opened: time.Now()} }

@@ -7,26 +7,10 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/lib/health"
 )
-
-// WaitError makes a seat start no turn until a time, without spending attempts. Worker.Ready returns it before an
-// attempt. If a runner returns it, the attempt is refunded, and the same mail runs again knowing its earlier calls.
-type WaitError struct {
-	Until time.Time
-	Why   string
-	// Harmless says that the agent has done nothing, so that even one that acts without calls may run again.
-	Harmless bool
-	// Limit, if positive, is how often such errors may cut the same mail short. Then it is parked with Reason.
-	Limit  int
-	Reason string
-
-	expected time.Time // when the wait is likely to end, if Until is only when to ask again
-	capped   bool      // a budget has no room
-	yields   bool      // when it is over, other conversations go first
-	alone    bool      // only the mail's conversation waits; with a zero Until, for the backoff of its cuts
-}
-
-func (e *WaitError) Error() string { return e.Why }
 
 // Delivery is a message for the reply address of some work. It may be offered more than once, and by several nodes.
 type Delivery struct {
@@ -48,7 +32,7 @@ type Delivery struct {
 }
 
 // Waiting returns why a seat on this node starts no turn for now, or nil.
-func (x *Inboxes) Waiting(handle string) *WaitError {
+func (x *Inboxes) Waiting(handle string) *runner.WaitError {
 	if b := x.of(handle); b != nil {
 		if wait := b.gate.wait.Load(); wait != nil && time.Now().Before(wait.Until) {
 			return wait
@@ -63,8 +47,7 @@ func (x *Inboxes) Waiting(handle string) *WaitError {
 //
 // While the seat waits at a cap, it asks again every few seconds, and each time the results of its jobs go first.
 func (w *Worker) readinessOf(a *attempt) func(context.Context, string) error {
-	runner, tells := a.agent.Runner.(interface{ ResumesForFree() bool })
-	free := a.due != nil && tells && runner.ResumesForFree()
+	free := a.due != nil && a.agent.Runner.Traits().ResumesForFree
 	if free && w.readyForFree != nil {
 		return w.readyForFree
 	}
@@ -79,7 +62,7 @@ func (b *mailbox) passes(ctx context.Context, ready func(context.Context, string
 	}
 	err := ready(ctx, b.seat())
 	if err != nil {
-		wait := &WaitError{Why: err.Error()}
+		wait := &runner.WaitError{Why: err.Error()}
 		errors.As(err, &wait)
 		b.gate.waitFor(*wait)
 	}
@@ -87,9 +70,32 @@ func (b *mailbox) passes(ctx context.Context, ready func(context.Context, string
 }
 
 // waitFor makes the seat wait, at least briefly: a time in the past must not make its loop spin.
-func (g *gate) waitFor(wait WaitError) {
+func (g *gate) waitFor(wait runner.WaitError) {
 	if soonest := time.Now().Add(readAgain); wait.Until.Before(soonest) {
 		wait.Until = soonest
 	}
 	g.wait.Store(&wait)
+}
+
+// Hooks are what the modules of a node add to its turns. They are set before the worker starts, and only read after
+// that. A worker must run without any of them.
+type Hooks struct {
+	// Health is told how the calls of servers' tools went, and of mail that the event log has lost.
+	Health health.Reporter
+	// ServiceOutage returns why a seat's service cannot be reached, or nil. It does not block.
+	ServiceOutage func(handle string) error
+	// ParkedOwner returns the owner of the parked mail with that id, if there is one that lay before a position.
+	// The caller holds the seat at epoch.
+	ParkedOwner func(ctx context.Context, handle string, epoch uint64, id string, before uint64) (_ mailid.Owner, parked bool, _ error)
+	// NoOpening reports whether a seat's role wants nothing of its memory at the start of a turn. It does not block.
+	NoOpening func(handle string) bool
+
+	// RecordsTraces reports whether the fleet's level lets a turn's record name its trace.
+	RecordsTraces func() bool
+	// RecordsVersions reports whether it lets a node store what programs report about themselves.
+	RecordsVersions func() bool
+	// CountsMail reports whether it lets a cursor keep the count of unread mail.
+	CountsMail func() bool
+	// Hider returns what removes the node's secrets from such a report, or nil.
+	Hider func() func(string) string
 }

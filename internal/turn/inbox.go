@@ -34,7 +34,7 @@ type inbox struct {
 	boxes   []*mailbox // by priority
 	gate    *gate
 	started *subprocess.Started
-	kept    *Programs
+	kept    KeptPrograms
 	watch   func(name string) watchdog.Beat
 	lanes   atomic.Pointer[lanes] // nil while the seat runs one turn at a time; only the loop stores it
 
@@ -197,7 +197,7 @@ func (b *inbox) remind(name events.Mailbox) {
 // alone reports whether all processes of earlier turns have ended. While one has not, the gate is shut until the
 // next renewal, and the seat is being released.
 func (b *inbox) alone(ctx context.Context) bool {
-	if !b.kept.settle(ctx, b.main.seat()) {
+	if !b.kept.Settle(ctx, b.main.seat()) {
 		return false
 	}
 	err := b.started.Ended(ctx, b.main.seat())

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // TestCase24ProviderAway proves that a provider that fails every turn for three seconds
@@ -30,11 +30,11 @@ func TestCase24ProviderAway(t *testing.T) {
 				f := fleetOf(t)
 				a := &agent{}
 				back := time.Now().Add(c.away)
-				a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+				a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 					if time.Now().Before(back) {
-						return turn.Reply{}, errors.New("the provider is away")
+						return runner.Reply{}, errors.New("the provider is away")
 					}
-					return turn.Reply{JSON: []byte(`{}`)}, nil
+					return runner.Reply{JSON: []byte(`{}`)}, nil
 				})
 				sit(t, f, a)
 				ids := []string{"e1", "e2", "e3"}
@@ -80,11 +80,11 @@ func TestRunnerThatCrashesIsParkedWithItsHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fleetOf(t)
 		a := &agent{}
-		a.set(func(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
-			if slices.ContainsFunc(req.Events, func(e turn.TriggerEvent) bool { return e.ID == "bad" }) {
-				return turn.Reply{}, fmt.Errorf("the program exited with status %d", min(2, 1+req.Attempt/20))
+		a.set(func(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
+			if slices.ContainsFunc(req.Events, func(e runner.TriggerEvent) bool { return e.ID == "bad" }) {
+				return runner.Reply{}, fmt.Errorf("the program exited with status %d", min(2, 1+req.Attempt/20))
 			}
-			return turn.Reply{JSON: []byte(`{}`)}, nil
+			return runner.Reply{JSON: []byte(`{}`)}, nil
 		})
 		sit(t, f, a)
 		sayIn(t, f, "c", "bad")
@@ -98,7 +98,7 @@ func TestRunnerThatCrashesIsParkedWithItsHistory(t *testing.T) {
 		}
 		f.Advance(8 * time.Hour)
 		p := parked(f)
-		if len(p) != 1 || p[0].EventID != "bad" || p[0].Attempts != turn.Budget {
+		if len(p) != 1 || p[0].EventID != "bad" || p[0].Attempts != runner.MaxAttempts {
 			t.Fatalf("parked: %+v", p)
 		}
 		var told []string
@@ -107,7 +107,7 @@ func TestRunnerThatCrashesIsParkedWithItsHistory(t *testing.T) {
 			told = append(told, fmt.Sprintf("%s %s", h.End, h.Why))
 			tries += h.Count
 		}
-		if want := "failed the program exited with status 1, failed the program exited with status 2"; strings.Join(told, ", ") != want || tries != turn.Budget {
+		if want := "failed the program exited with status 1, failed the program exited with status 2"; strings.Join(told, ", ") != want || tries != runner.MaxAttempts {
 			t.Errorf("its history is %+v", p[0].History)
 		}
 	})
@@ -121,7 +121,7 @@ func TestFailedMailComesUnderASteadyFlow(t *testing.T) {
 		a := &agent{}
 		sent := 0
 		fails := true
-		a.set(func(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+		a.set(func(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 			sent++
 			newer := events.Mail{Handle: "dev", Mailbox: events.Inbox, ID: fmt.Sprint("flow", sent), Type: events.TaskAssigned, Time: time.Now(), Data: []byte(`{}`)}
 			if _, err := f.Op.Send(t.Context(), newer); err != nil && t.Context().Err() == nil { // there is always some, to the end
@@ -130,9 +130,9 @@ func TestFailedMailComesUnderASteadyFlow(t *testing.T) {
 			f.Advance(time.Second) // a turn takes a second
 			if req.Events[0].ID == "bad" && fails {
 				fails = false
-				return turn.Reply{}, errors.New("no")
+				return runner.Reply{}, errors.New("no")
 			}
-			return turn.Reply{JSON: []byte(`{}`)}, nil
+			return runner.Reply{JSON: []byte(`{}`)}, nil
 		})
 		sit(t, f, a)
 		send(t, f, "bad")
@@ -161,9 +161,9 @@ func TestCase6RollingRestarts(t *testing.T) {
 		for n := range 30 {
 			a := &agent{}
 			started := make(chan struct{}, 100)
-			a.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
+			a.set(func(ctx context.Context, _ runner.Request, _ runner.Calls) (runner.Reply, error) {
 				started <- struct{}{}
-				return turn.Echo{Delay: time.Second}.Run(ctx, turn.Request{}, nil)
+				return runner.Echo{Delay: time.Second}.Run(ctx, runner.Request{}, nil)
 			})
 			d := sit(t, f, a)
 			<-started
@@ -199,20 +199,20 @@ func TestCase6RollingRestarts(t *testing.T) {
 func TestTheSameIDAgain(t *testing.T) {
 	const later = 3 * time.Minute
 	for name, c := range map[string]struct {
-		do      func(n int) func(context.Context, turn.Calls) error // the n-th run
+		do      func(n int) func(context.Context, runner.Calls) error // the n-th run
 		paused  bool
 		effects int
 		outcome events.TurnOutcome
 	}{
 		"waiting": {nil, true, 1, events.OutcomeDone},
-		"running": {func(int) func(context.Context, turn.Calls) error {
-			return func(ctx context.Context, _ turn.Calls) error {
-				_, err := turn.Echo{Delay: 2 * later}.Run(ctx, turn.Request{}, nil)
+		"running": {func(int) func(context.Context, runner.Calls) error {
+			return func(ctx context.Context, _ runner.Calls) error {
+				_, err := runner.Echo{Delay: 2 * later}.Run(ctx, runner.Request{}, nil)
 				return err
 			}
 		}, false, 1, events.OutcomeDone},
-		"failing": {func(n int) func(context.Context, turn.Calls) error {
-			return func(context.Context, turn.Calls) error {
+		"failing": {func(n int) func(context.Context, runner.Calls) error {
+			return func(context.Context, runner.Calls) error {
 				if n < 10 {
 					return errors.New("no")
 				}
@@ -220,8 +220,8 @@ func TestTheSameIDAgain(t *testing.T) {
 			}
 		}, false, 1, events.OutcomeDone},
 		"done": {nil, false, 1, events.OutcomeDone},
-		"broke after it acted": {func(int) func(context.Context, turn.Calls) error {
-			return func(ctx context.Context, calls turn.Calls) error {
+		"broke after it acted": {func(int) func(context.Context, runner.Calls) error {
+			return func(ctx context.Context, calls runner.Calls) error {
 				_, _ = calls.Call(ctx, "1", tool.NameSend, json.RawMessage(`{"to":"ops"}`))
 				return errors.New("no")
 			}
@@ -232,15 +232,15 @@ func TestTheSameIDAgain(t *testing.T) {
 				f := fleetOf(t)
 				a := &agent{}
 				effects, runs := 0, 0
-				a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 					runs++
 					if c.do != nil {
 						if err := c.do(runs)(ctx, calls); err != nil {
-							return turn.Reply{}, err
+							return runner.Reply{}, err
 						}
 					}
 					effects++
-					return turn.Reply{JSON: []byte(`{}`)}, nil
+					return runner.Reply{JSON: []byte(`{}`)}, nil
 				})
 				d := sit(t, f, a)
 				if c.paused {

@@ -10,19 +10,20 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // failFor makes the runner fail on one event, that often.
-func failFor(id string, times int) func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
-	return func(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+func failFor(id string, times int) func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
+	return func(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 		if req.Events[0].ID == id && times > 0 {
 			times--
-			return turn.Reply{}, errors.New("the provider is away")
+			return runner.Reply{}, errors.New("the provider is away")
 		}
-		return turn.Reply{JSON: []byte(`{}`)}, nil
+		return runner.Reply{JSON: []byte(`{}`)}, nil
 	}
 }
 
@@ -233,11 +234,11 @@ func TestPurgeNeverPassesTheWatermark(t *testing.T) {
 		f := fleetOf(t)
 		a := &agent{}
 		n := 0
-		a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 			if n++; n%3 == 0 {
-				return turn.Reply{}, errors.New("no")
+				return runner.Reply{}, errors.New("no")
 			}
-			return turn.Reply{JSON: []byte(`{}`)}, nil
+			return runner.Reply{JSON: []byte(`{}`)}, nil
 		})
 		sit(t, f, a)
 		for i := range 40 {
@@ -268,13 +269,13 @@ func TestSuccessorRestartsWhatItFindsOpen(t *testing.T) {
 		f := fleetOf(t)
 		first := &agent{}
 		started := make(chan struct{}, 1)
-		first.set(func(ctx context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+		first.set(func(ctx context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 			if req.Events[0].ID == "failed" {
-				return turn.Reply{}, errors.New("no")
+				return runner.Reply{}, errors.New("no")
 			}
 			started <- struct{}{}
 			<-ctx.Done()
-			return turn.Reply{}, context.Cause(ctx)
+			return runner.Reply{}, context.Cause(ctx)
 		})
 		d := sit(t, f, first)
 		send(t, f, "failed", "cut")
@@ -320,9 +321,9 @@ func TestDetachLetsTheTurnFinish(t *testing.T) {
 				f := fleetOf(t)
 				a := &agent{}
 				started := make(chan struct{}, 10)
-				a.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, _ runner.Request, _ runner.Calls) (runner.Reply, error) {
 					started <- struct{}{}
-					return turn.Echo{Delay: c.takes}.Run(ctx, turn.Request{}, nil)
+					return runner.Echo{Delay: c.takes}.Run(ctx, runner.Request{}, nil)
 				})
 				d := sit(t, f, a)
 				send(t, f, "e1", "e2")
@@ -357,9 +358,9 @@ func TestInboxOutlivesAnOutage(t *testing.T) {
 		f := fleetOf(t)
 		a := &agent{}
 		d := sit(t, f, a)
-		a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 			d.conn.Faults.CutOff(true) // the broker goes away while the turn runs
-			return turn.Reply{JSON: []byte(`{}`)}, nil
+			return runner.Reply{JSON: []byte(`{}`)}, nil
 		})
 		send(t, f, "e1")
 		f.Advance(3 * time.Minute)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
@@ -20,9 +21,6 @@ const (
 	// finishFor bounds how long a voluntary release waits for what the inbox still does. The host has
 	// waited for the turn in flight before (H4).
 	finishFor = 30 * time.Second
-	// abandonFor bounds how long an abandoned turn may take to be gone: its
-	// program gets two seconds, then SIGKILL.
-	abandonFor = 15 * time.Second
 )
 
 const (
@@ -44,8 +42,8 @@ type Inboxes struct {
 	Holds func(handle string) error
 	// Reflect, set before the first Up, works on the seats' reflect mailboxes; nil: nothing does.
 	Reflect *Worker
-	// Programs has the seats' kept programs. They end with their inboxes.
-	Programs *Programs
+	// Programs, set before the first Up, has the seats' kept programs. They end with their inboxes.
+	Programs KeptPrograms
 	// Sleepers, set before the first Up, has the seats whose inboxes come up at their first mail; nil: there are none.
 	Sleepers sleepers
 
@@ -77,7 +75,7 @@ func NewInboxes(w *Worker, mail Mail, started *subprocess.Started, log *slog.Log
 		started = &subprocess.Started{}
 	}
 	return &Inboxes{
-		Watch: (*watchdog.Dog)(nil).Watch, Programs: &Programs{}, worker: w, mail: mail, started: started, log: log, inbox: map[string]*inbox{}, looked: make(chan struct{}, 1), hurry: make(chan struct{}),
+		Watch: (*watchdog.Dog)(nil).Watch, Programs: noPrograms{}, worker: w, mail: mail, started: started, log: log, inbox: map[string]*inbox{}, looked: make(chan struct{}, 1), hurry: make(chan struct{}),
 	}
 }
 
@@ -174,11 +172,11 @@ func (x *Inboxes) Down(ctx context.Context, handle string, mode component.Mode) 
 		b.await(ctx, finishFor, x.hurry)
 	}
 	b.end(errDetached)
-	if !b.await(ctx, abandonFor, nil) {
-		return fmt.Errorf("the turn in flight on %s has not ended %v after it was told to", handle, abandonFor)
+	if !b.await(ctx, runner.AbandonFor, nil) {
+		return fmt.Errorf("the turn in flight on %s has not ended %v after it was told to", handle, runner.AbandonFor)
 	}
-	x.Programs.stop(handle, errDetached)
-	if !x.Programs.settle(ctx, handle) {
+	x.Programs.Stop(handle, errDetached)
+	if !x.Programs.Settle(ctx, handle) {
 		return fmt.Errorf("the kept program of %s has not ended: %w", handle, context.Cause(ctx))
 	}
 	if err := x.started.EndChildren(ctx, handle); err != nil {

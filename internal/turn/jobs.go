@@ -5,11 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -93,25 +93,12 @@ type JobAttempt interface {
 	Conclude(ctx context.Context, run string, number int, outcome events.CallOutcome) error
 }
 
-// OpenJob is a job that earlier work is suspended on. The JSON form is the one that agents see.
-type OpenJob struct {
-	ID       string          `json:"id"`
-	Kind     events.JobKind  `json:"kind"`
-	State    events.JobState `json:"state"`
-	To       string          `json:"to,omitempty"` // who decides
-	Created  time.Time       `json:"created"`
-	Tool     string          `json:"tool,omitempty"`
-	Args     json.RawMessage `json:"args,omitempty"` // long ones are a string with their beginning
-	Question string          `json:"question,omitempty"`
-	Brief    string          `json:"brief,omitempty"`
-}
-
 // TurnEnd is what a turn that is over for good leaves to its jobs.
 type TurnEnd struct {
 	Completion events.TurnCompleted
-	Reply      Reply       // the agent's own
-	Calls      []tool.Past // outside calls of this attempt
-	MayLaunch  func() bool // false while the seat is paused or over its budget
+	Reply      runner.Reply // the agent's own
+	Calls      []tool.Past  // outside calls of this attempt
+	MayLaunch  func() bool  // false while the seat is paused or over its budget
 }
 
 // ErrJobEnded is the error of JobAttempt.Open if the job was cancelled after its control mail was read.

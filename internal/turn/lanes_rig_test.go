@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -26,7 +27,7 @@ type wide struct {
 	running map[string]bool // by conversation, or by the id of mail without one
 	most    int
 	turns   []string // the ids of each turn's mail, joined by +
-	takes   func(ctx context.Context, req turn.Request, calls turn.Calls) error
+	takes   func(ctx context.Context, req runner.Request, calls runner.Calls) error
 }
 
 func withWide(t *testing.T, n int, test func(*wide), changes ...func(*turn.Worker)) {
@@ -49,7 +50,7 @@ func (w *wide) sit(t *testing.T, f *seattest.Fleet, changes ...func(*turn.Worker
 	})...))
 }
 
-func (w *wide) run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (w *wide) run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	key := req.Events[0].Conversation
 	var ids []string
 	for _, e := range req.Events {
@@ -73,18 +74,18 @@ func (w *wide) run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	}()
 	if takes != nil {
 		if err := takes(ctx, req, calls); err != nil {
-			return turn.Reply{}, err
+			return runner.Reply{}, err
 		}
 	}
 	select {
 	case <-ctx.Done():
-		return turn.Reply{}, context.Cause(ctx)
+		return runner.Reply{}, context.Cause(ctx)
 	case <-time.After(time.Second):
-		return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+		return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 	}
 }
 
-func (w *wide) onTurn(takes func(context.Context, turn.Request, turn.Calls) error) {
+func (w *wide) onTurn(takes func(context.Context, runner.Request, runner.Calls) error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.takes = takes

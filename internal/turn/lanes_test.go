@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -94,8 +95,8 @@ func TestLanesShareWritesOfTheCursor(t *testing.T) {
 
 func TestLanesRetryBehindNewerMail(t *testing.T) {
 	withWide(t, 4, func(w *wide) {
-		w.onTurn(func(_ context.Context, req turn.Request, _ turn.Calls) error {
-			if slices.ContainsFunc(req.Events, func(e turn.TriggerEvent) bool { return e.ID == "a1" }) && req.Attempt < 4 {
+		w.onTurn(func(_ context.Context, req runner.Request, _ runner.Calls) error {
+			if slices.ContainsFunc(req.Events, func(e runner.TriggerEvent) bool { return e.ID == "a1" }) && req.Attempt < 4 {
 				return errors.New("no")
 			}
 			return nil
@@ -146,7 +147,7 @@ func TestLanesRunAnUnfinishedBatchAsItWas(t *testing.T) {
 func TestLanesRunCopiesOfAMailOnce(t *testing.T) {
 	withWide(t, 4, func(w *wide) {
 		w.pass(time.Second)
-		w.onTurn(func(ctx context.Context, req turn.Request, _ turn.Calls) error {
+		w.onTurn(func(ctx context.Context, req runner.Request, _ runner.Calls) error {
 			if req.Events[0].ID == "same" {
 				select {
 				case <-time.After(time.Hour): // longer than the broker drops copies
@@ -170,7 +171,7 @@ func TestLanesRunCopiesOfAMailOnce(t *testing.T) {
 
 func TestLanesKeepAnAnswerBehindTheTurnThatAsked(t *testing.T) {
 	withWide(t, 4, func(w *wide) {
-		w.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) (err error) {
+		w.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) (err error) {
 			if req.Events[0].ID == "-1" {
 				_, err = calls.Call(ctx, "1", "ask", json.RawMessage(`{"to":"ops","question":"?"}`))
 			}
@@ -198,7 +199,7 @@ func TestLanesKeepAnAnswerBehindTheTurnThatAsked(t *testing.T) {
 
 func TestF4StopReachesEveryLane(t *testing.T) {
 	withWide(t, 3, func(w *wide) {
-		w.onTurn(func(ctx context.Context, _ turn.Request, _ turn.Calls) error { <-ctx.Done(); return ctx.Err() })
+		w.onTurn(func(ctx context.Context, _ runner.Request, _ runner.Calls) error { <-ctx.Done(); return ctx.Err() })
 		w.say("a1", "b1", "c1", "d1")
 		w.tells(events.SeatPaused{Handle: "dev", StopTurn: true})
 		if got := w.found(); got.State != turn.FoundStopped || got.Turns != 3 || !slices.Equal(got.Mail, []string{"a1", "b1", "c1"}) {
@@ -218,7 +219,7 @@ func TestStopOneConversation(t *testing.T) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			withWide(t, n, func(w *wide) {
 				var late error
-				w.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+				w.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 					if req.Events[0].ID != "a1" {
 						return nil
 					}
@@ -232,7 +233,7 @@ func TestStopOneConversation(t *testing.T) {
 						w.t.Errorf("a stop of %q found %+v, %v", conversation, got, err)
 					}
 				}
-				if !errors.Is(late, turn.ErrFenced) {
+				if !errors.Is(late, runner.ErrFenced) {
 					w.t.Errorf("a call after the stop: %v", late)
 				}
 				w.wantSettled()
@@ -268,7 +269,7 @@ func TestH4HandoffWaitsForEveryLane(t *testing.T) {
 
 func TestLanesEndWhenASuccessorHasTheCursor(t *testing.T) {
 	withWide(t, 3, func(w *wide) {
-		w.onTurn(func(ctx context.Context, _ turn.Request, _ turn.Calls) error { <-ctx.Done(); return ctx.Err() })
+		w.onTurn(func(ctx context.Context, _ runner.Request, _ runner.Calls) error { <-ctx.Done(); return ctx.Err() })
 		w.say("a1", "b1")
 		stationOf(w.t, w.f.Conn, w.f.Boot("m"), "dev", &agent{}).hold()
 		w.say("c1")
@@ -355,12 +356,12 @@ func TestAPostHoldsItsConversationOnly(t *testing.T) {
 func TestLanesWaitTogetherAtALimit(t *testing.T) {
 	withWide(t, 3, func(w *wide) {
 		until := time.Now().Add(time.Minute)
-		w.onTurn(func(_ context.Context, req turn.Request, _ turn.Calls) error {
+		w.onTurn(func(_ context.Context, req runner.Request, _ runner.Calls) error {
 			if req.Attempt != 1 {
 				w.t.Errorf("attempt %d", req.Attempt)
 			}
 			if time.Now().Before(until) {
-				return &turn.WaitError{Until: until, Why: "limit"}
+				return &runner.WaitError{Until: until, Why: "limit"}
 			}
 			return nil
 		})
@@ -406,7 +407,7 @@ func TestLanesOutliveLostWritesOfTheCursor(t *testing.T) {
 
 func TestH6NoLaneStartsBesideLeftovers(t *testing.T) {
 	withWide(t, 3, func(w *wide) {
-		w.onTurn(func(_ context.Context, req turn.Request, _ turn.Calls) error {
+		w.onTurn(func(_ context.Context, req runner.Request, _ runner.Calls) error {
 			if req.Events[0].ID == "b1" && req.Attempt == 1 {
 				return subprocess.ErrAlive
 			}
@@ -425,7 +426,7 @@ func TestD4LanesStartOnAFirstHandRecordOnly(t *testing.T) {
 	withWide(t, 3, func(w *wide) {
 		before := w.writes()
 		w.conn.Faults.DropAnswer(events.StreamCursor, w.f.Subjects.Cursor("dev", events.Inbox), 1)
-		w.onTurn(func(_ context.Context, req turn.Request, _ turn.Calls) error {
+		w.onTurn(func(_ context.Context, req runner.Request, _ runner.Calls) error {
 			if n := w.writes() - before; n != 2 || req.Attempt != 1 {
 				w.t.Errorf("attempt %d starts after %d writes", req.Attempt, n)
 			}
@@ -453,7 +454,7 @@ func TestLanesKeepWhatAFailedWriteWasToSettle(t *testing.T) {
 // that has failed and so yields to newer mail.
 func TestUnreadMailDoesNotOvertakeOpenMail(t *testing.T) {
 	withWide(t, 2, func(w *wide) {
-		w.onTurn(func(_ context.Context, req turn.Request, _ turn.Calls) error {
+		w.onTurn(func(_ context.Context, req runner.Request, _ runner.Calls) error {
 			if req.Events[0].ID == "f1" && req.Attempt == 1 {
 				return errors.New("no")
 			}

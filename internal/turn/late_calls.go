@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 )
 
@@ -30,7 +31,7 @@ func (l *lateCalls) stop(matches func(seat string, f *flight) bool) (found []*fl
 	defer l.mu.Unlock()
 	for f, seat := range l.running {
 		if matches(seat, f) {
-			f.end(ErrStoppedByPerson)
+			f.end(runner.ErrStoppedByPerson)
 			found = append(found, f)
 		}
 	}
@@ -59,7 +60,7 @@ type outliving struct {
 
 // outliving returns nil unless the attempt's calls are to outlive the tenure.
 func (w *Worker) outliving(a *attempt, t *Turn) *outliving {
-	if w.Memory == nil || t.rehearsed || leaseTTL(a.box.m.Tenure, a.agent) == 0 {
+	if w.Memory == nil || t.Rehearsed || leaseTTL(a.box.m.Tenure, a.agent) == 0 {
 		return nil
 	}
 	return &outliving{worker: w, late: a.box.gate.late, tenure: a.box.m.Tenure, turn: *t}
@@ -77,7 +78,7 @@ func (o *outliving) start(ctx context.Context, work func(context.Context)) *flig
 	}
 	l.running[f] = t.Seat
 	if l.closed || o.worker.erased(t.Seat, f.mail, f.chains) { // from now on an erasure finds it
-		end(ErrStoppedByPerson)
+		end(runner.ErrStoppedByPerson)
 	}
 	go func() {
 		defer close(f.done)
@@ -111,11 +112,11 @@ func threadOf(conversation string) string {
 func (c *fencedCalls) outlive(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage) (json.RawMessage, error) {
 	var value json.RawMessage
 	var err error
-	var broke *panicked
+	var broke *runner.PanicError
 	f := c.outliving.start(ctx, func(ctx context.Context) {
 		defer func() {
 			if p := recover(); p != nil {
-				broke = &panicked{p, debug.Stack()}
+				broke = &runner.PanicError{p, debug.Stack()}
 			}
 		}()
 		value, err = c.doRecorded(ctx, t, call, args)
@@ -145,9 +146,9 @@ func (c *fencedCalls) reached() bool {
 // lost returns an ErrFenced if the turn's tenure is over.
 func (c *fencedCalls) lost(ctx context.Context) error {
 	if errors.Is(context.Cause(ctx), errDetached) {
-		return ErrFenced
+		return runner.ErrFenced
 	}
-	if err := c.fence(); !errors.Is(err, ErrStoppedByPerson) {
+	if err := c.fence(); !errors.Is(err, runner.ErrStoppedByPerson) {
 		return err
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -28,7 +29,7 @@ type stuckCall struct {
 	looks  func() // if not nil, it is called while the record of an earlier call is read
 
 	resumes atomic.Bool
-	calls   atomic.Pointer[turn.Calls] // of the newest run
+	calls   atomic.Pointer[runner.Calls] // of the newest run
 
 	mu     sync.Mutex // guards what follows
 	told   []string
@@ -63,16 +64,16 @@ func (s *stuckCall) Agent(string) (turn.Agent, error) {
 	return turn.Agent{Runner: s, LeaseTTL: shortTTL}, nil
 }
 
-func (s *stuckCall) Resumes() bool { return s.resumes.Load() }
+func (s *stuckCall) Traits() runner.Traits { return runner.Traits{Resumes: s.resumes.Load()} }
 
-func (s *stuckCall) Run(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (s *stuckCall) Run(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 	s.calls.Store(&calls)
 	_, err := calls.Call(ctx, "1", cmp.Or(s.tool, "shop__pay"), json.RawMessage(`{}`))
 	if err == nil {
 		<-ctx.Done()
 		err = context.Cause(ctx)
 	}
-	return turn.Reply{}, err
+	return runner.Reply{}, err
 }
 
 func (s *stuckCall) tools(context.Context, string) []tool.Tool {
@@ -170,7 +171,7 @@ func TestToolCanAskTheFenceBeforeItSends(t *testing.T) {
 			t.Errorf("while the lease lasts: %v", err)
 		}
 		d.trip(errStale)
-		if err := s.fenced(); !errors.Is(err, turn.ErrFenced) {
+		if err := s.fenced(); !errors.Is(err, runner.ErrFenced) {
 			t.Errorf("after the lease: %v", err)
 		}
 	})
@@ -219,7 +220,7 @@ func TestNoCallBeginsWhileAMoveWaitsForAnother(t *testing.T) {
 		_ = d.inboxes.Quiesce(ctx, "dev", "move") // the first call hangs
 		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := (*s.calls.Load()).Call(ctx, "2", "shop__pay", json.RawMessage(`{}`)); !errors.Is(err, turn.ErrFenced) {
+		if _, err := (*s.calls.Load()).Call(ctx, "2", "shop__pay", json.RawMessage(`{}`)); !errors.Is(err, runner.ErrFenced) {
 			t.Errorf("a second call: %v", err)
 		}
 	})
@@ -291,7 +292,7 @@ func TestNoAgentStartsIfTheLeaseEndsWhileItsTurnIsPrepared(t *testing.T) {
 		d := sit(t, f, &agent{}, func(w *turn.Worker) {
 			lease.Admission = w.Admission
 			w.Admission = &lease
-			w.Around = append(w.Around, func(ctx context.Context, _ *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
+			w.Around = append(w.Around, func(ctx context.Context, _ *turn.Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error) {
 				lease.lost.Store(true)
 				return next(ctx)
 			})

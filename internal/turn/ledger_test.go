@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -74,14 +75,14 @@ func TestRepeatRunsInPlaceOfFailedMail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fleetOf(t)
 		var completed []string
-		sit(t, f, &agent{do: func(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+		sit(t, f, &agent{do: func(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 			data := string(req.Events[0].Data)
 			if data == `{"n":1}` {
-				return turn.Reply{}, errors.New("not now")
+				return runner.Reply{}, errors.New("not now")
 			}
 			completed = append(completed, data)
 
-			return turn.Reply{JSON: []byte(`{}`)}, nil
+			return runner.Reply{JSON: []byte(`{}`)}, nil
 		}})
 
 		send(t, f, "e1")

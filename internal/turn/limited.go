@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
@@ -22,12 +23,6 @@ const (
 	// forgetHitsAfter bounds how long the hits of mail are kept that does not run again, because it was dropped or moved.
 	forgetHitsAfter = 4 * maxLimitBackoff
 )
-
-// sizing is what an attempt and limitedMail tell each other about the size of the attempt's requests.
-type sizing struct {
-	shorten bool // a request that meets a limit is to be shortened and made again
-	size    int  // of the last request, without the instructions, in bytes; of the mail, if the runner does not say
-}
 
 // mailHits is how one mail has met rate limits.
 type mailHits struct {
@@ -96,26 +91,26 @@ type limitedMail struct {
 	seats map[string]*seatHits
 }
 
-// around is one of a Worker's Around, inside that of the throttle. It passes a *rateLimitError on only if the whole seat
+// around is one of a Worker's Around, inside that of the throttle. It passes a *RateLimitError on only if the whole seat
 // is to wait.
-func (l *limitedMail) around(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) {
+func (l *limitedMail) around(ctx context.Context, t *Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error) {
 	id, began := t.Events[0].ID, time.Now()
-	t.sizing = &sizing{size: mailSize(t.Events)}
-	l.with(t.Seat, func(s *seatHits) { t.sizing.shorten = s.persists(id, began) })
+	t.Sizing = &runner.Sizing{Size: mailSize(t.Events)}
+	l.with(t.Seat, func(s *seatHits) { t.Sizing.Shorten = s.persists(id, began) })
 	reply, err := next(ctx)
-	limit, hit := errors.AsType[*rateLimitError](err)
+	limit, hit := errors.AsType[*runner.RateLimitError](err)
 	var v hitOutcome
 	l.with(t.Seat, func(s *seatHits) {
 		if hit {
-			v = s.hit(id, t.sizing.size, limit.ofAccount, time.Now())
+			v = s.hit(id, t.Sizing.Size, limit.OfAccount, time.Now())
 			return
 		}
 		delete(s.mail, id)
 		if err == nil {
-			s.finished(t.sizing.size, began)
+			s.finished(t.Sizing.Size, began)
 		}
 	})
-	if v.pause == 0 || errors.Is(err, ErrFenced) || errors.Is(err, subprocess.ErrAlive) {
+	if v.pause == 0 || errors.Is(err, runner.ErrFenced) || errors.Is(err, subprocess.ErrAlive) {
 		return reply, err
 	}
 	return reply, v.wait(limit, time.Now())
@@ -136,9 +131,9 @@ func (l *limitedMail) with(seat string, do func(*seatHits)) {
 }
 
 // wait returns the outcome that has the mail wait alone.
-func (v hitOutcome) wait(limit *rateLimitError, now time.Time) *WaitError {
-	until := now.Add(max(v.pause, min(limit.until.Sub(now), maxLimitBackoff)))
-	wait := &WaitError{Until: until, Harmless: limit.idle, alone: true}
+func (v hitOutcome) wait(limit *runner.RateLimitError, now time.Time) *runner.WaitError {
+	until := now.Add(max(v.pause, min(limit.Until.Sub(now), maxLimitBackoff)))
+	wait := &runner.WaitError{Until: until, Harmless: limit.Idle, Alone: true}
 	wait.Why = "this mail meets a rate or usage limit, and its conversation waits until " + until.UTC().Format(time.RFC3339) + ": " + limit.Error()
 	if v.counts {
 		wait.Limit = maxLimitedAlone
@@ -147,7 +142,7 @@ func (v hitOutcome) wait(limit *rateLimitError, now time.Time) *WaitError {
 	return wait
 }
 
-func mailSize(all []TriggerEvent) (size int) {
+func mailSize(all []runner.TriggerEvent) (size int) {
 	for _, e := range all {
 		size += len(e.Data)
 		for _, a := range e.Attachments {

@@ -20,6 +20,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
+	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -37,14 +40,6 @@ type helpdesk struct {
 
 // A responder is a provider. It returns nil to answer "Done."
 type responder func(ctx context.Context, request string) *http.Response
-
-func response(status int, body string, header ...string) *http.Response {
-	r := &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body))}
-	for pair := range slices.Chunk(header, 2) {
-		r.Header.Set(pair[0], pair[1])
-	}
-	return r
-}
 
 // atBothWidths runs a test on a seat that runs one turn at a time, and on one with lanes.
 func atBothWidths(t *testing.T, respond func() responder, test func(*helpdesk), changes ...func(*turn.Worker)) {
@@ -68,7 +63,7 @@ func openHelpdesk(t *testing.T, width int, respond responder, changes []func(*tu
 	var running sync.WaitGroup
 	running.Go(func() { _ = m.Run(t.Context()) })
 	t.Cleanup(running.Wait)
-	pool := &provider.Pool{Transport: limitedEndpoint(func(r *http.Request) (*http.Response, error) {
+	pool := &provider.Pool{Transport: runnertest.Endpoint(func(r *http.Request) (*http.Response, error) {
 		body, _ := io.ReadAll(r.Body)
 		h.mu.Lock()
 		h.requests = append(h.requests, string(body))
@@ -77,10 +72,10 @@ func openHelpdesk(t *testing.T, width int, respond responder, changes []func(*tu
 		if answer := respond(r.Context(), string(body)); answer != nil {
 			return answer, nil
 		}
-		return response(http.StatusOK, `{"choices":[{"message":{"role":"assistant","content":"Done."},"finish_reason":"stop"}]}`), nil
+		return runnertest.Response(http.StatusOK, `{"choices":[{"message":{"role":"assistant","content":"Done."},"finish_reason":"stop"}]}`), nil
 	})}
 	models := pool.Chain([]company.ModelChoice{{Name: "m", Provider: company.Provider{Name: "p", API: company.APIChat, URL: "http://m.example/v1"}}})
-	a.set(turn.Model{Models: models, Task: "Help.", Timeout: time.Minute}.Run)
+	a.set(model.Model{Models: models, Task: "Help.", Timeout: time.Minute}.Run)
 	h.desk = sit(t, f, a, append(slices.Clone(changes), func(w *turn.Worker) {
 		w.Runs, w.Concurrency = nil, m.Concurrency
 		w.Meter(m)
@@ -137,7 +132,7 @@ func parkedIn(f *seattest.Fleet) (all []events.MailParked) {
 func limits(limited func(request string) bool, header ...string) responder {
 	return func(_ context.Context, request string) *http.Response {
 		if limited(request) {
-			return response(http.StatusTooManyRequests, `{"error":{"message":"No."}}`, header...)
+			return runnertest.Response(http.StatusTooManyRequests, `{"error":{"message":"No."}}`, header...)
 		}
 		return nil
 	}
@@ -204,7 +199,7 @@ func TestLimitForEverybodyCostsNoMailAnything(t *testing.T) {
 				over := time.Now().Add(time.Hour)
 				return func(context.Context, string) *http.Response {
 					if time.Now().Before(over) {
-						return response(status, `{"error":{"message":"No."}}`)
+						return runnertest.Response(status, `{"error":{"message":"No."}}`)
 					}
 					return nil
 				}
@@ -268,7 +263,7 @@ func TestMailThatFailsAfterALimitHoldsUpItsConversationNoLonger(t *testing.T) {
 				return nil
 			}
 			defer func() { status = http.StatusUnprocessableEntity }()
-			return response(status, `{"error":{"message":"No."}}`)
+			return runnertest.Response(status, `{"error":{"message":"No."}}`)
 		}, nil)
 		h.write("a.1", longList)
 		h.expect(time.Minute, "", "a.1")
@@ -280,9 +275,9 @@ func TestMailThatFailsAfterALimitHoldsUpItsConversationNoLonger(t *testing.T) {
 func TestOnlyALimitMakesMailYield(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOf(t), &agent{}
-		a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 			a.set(nil)
-			return turn.Reply{}, &turn.WaitError{Until: time.Now().Add(time.Minute)}
+			return runner.Reply{}, &runner.WaitError{Until: time.Now().Add(time.Minute)}
 		})
 		send(t, f, "first", "second")
 		sit(t, f, a)
@@ -330,8 +325,8 @@ func TestDeclinedWorkThatHasReachedOutsideIsRemembered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, memory := fleetOf(t), &agent{}, &episodeCount{}
 		memory.before = []tool.Past{{Tool: "order", Outcome: events.CallMade}}
-		a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
-			return turn.Reply{}, llm.ErrDeclined
+		a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
+			return runner.Reply{}, llm.ErrDeclined
 		})
 		send(t, f, "rude")
 		sit(t, f, a, func(w *turn.Worker) { w.Memory = memory })

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -29,17 +30,17 @@ func TestLogNames(t *testing.T) {
 func sceneOutcomes(t *testing.T) *seattest.Records {
 	f := fleetOf(t)
 	a := &agent{}
-	a.set(func(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+	a.set(func(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 		switch id := req.Events[0].ID; {
 		case id == "panics":
 			panic("boom")
 		case id == "acts":
 			_, _ = calls.Call(ctx, "1", tool.NameSend, json.RawMessage(`{"to":"ops"}`))
-			return turn.Reply{}, errors.New("no")
+			return runner.Reply{}, errors.New("no")
 		case id == "fails" && req.Attempt == 1:
-			return turn.Reply{}, errors.New("no")
+			return runner.Reply{}, errors.New("no")
 		}
-		return turn.Reply{JSON: []byte(`{}`)}, nil
+		return runner.Reply{JSON: []byte(`{}`)}, nil
 	})
 	d := sit(t, f, a)
 	send(t, f, "works", "works", "panics", "acts", "fails")
@@ -63,10 +64,10 @@ func sceneFenced(t *testing.T) *seattest.Records {
 	f := fleetOf(t)
 	a := &agent{}
 	started := make(chan struct{}, 1)
-	a.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
+	a.set(func(ctx context.Context, _ runner.Request, _ runner.Calls) (runner.Reply, error) {
 		started <- struct{}{}
 		<-ctx.Done()
-		return turn.Reply{}, context.Cause(ctx)
+		return runner.Reply{}, context.Cause(ctx)
 	})
 	d := sit(t, f, a)
 	zombie := sit(t, f, &agent{}) // has the mailbox now, and loses it

@@ -27,10 +27,10 @@ func (x *Inboxes) DelayOf(handle, conversation string, seq uint64) preview.Delay
 	switch wait := b.gate.lasting(); {
 	case wait == nil:
 		return own
-	case wait.yields:
+	case wait.Yields:
 		return preview.Delay{For: preview.ForCap, Until: wait.Until}
-	case wait.capped:
-		return preview.Delay{For: preview.ForCap, Until: wait.expected, Why: wait.Why}
+	case wait.Capped:
+		return preview.Delay{For: preview.ForCap, Until: wait.Expected, Why: wait.Why}
 	default: // its Until is only when to ask again
 		return preview.Delay{For: preview.ForFault, Why: wait.Why}
 	}

@@ -6,24 +6,14 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
-	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
-// The test binary plays four parts: the tests, the keeper of a program, the
-// programs under test and a node that is killed.
+// The test binary is also the keeper of the programs that tests start.
 func TestMain(m *testing.M) {
-	if os.Getenv(withoutKeeper) != "" && len(os.Args) > 0 && os.Args[0] == "tenure-keeper" {
-		os.Exit(2) // a main that never heard of keepers refuses its arguments
-	}
-	subprocess.KeepIfAsked()
-	if len(os.Args) > 2 && os.Args[1] == "behave" {
-		behave(os.Args[2], os.Args[3:])
-		os.Exit(0)
-	}
-	// A program built with the race detector sleeps for a second when it exits, and
-	// these tests start some hundred.
-	if os.Getenv("GORACE") == "" {
+	runnertest.KeepIfAsked()
+	if os.Getenv("GORACE") == "" { // else a keeper that is built with the race detector sleeps for a second when it exits
 		os.Setenv("GORACE", "atexit_sleep_ms=0")
 	}
 	goleak.VerifyTestMain(m, natstest.Leaks()...)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 )
 
@@ -39,13 +40,13 @@ const rememberFor = electionFor
 
 // Turn is one run of a turn, as the seat's memory sees it.
 type Turn struct {
-	Request
+	runner.Request
 	Run    string // names this run, not the work
 	Began  time.Time
 	Shown  []events.RowID // the rows that it began with
 	Knew   uint64         // the position up to which the seat's memory was known
 	Called []string       // our tools, by name
-	Did    Did
+	Did    runner.Did
 	Usage  events.Usage // what it spent; set when the attempt is over
 
 	Rewords   bool             // its agent is a language model, which words things differently in each run
@@ -54,7 +55,8 @@ type Turn struct {
 	// AlsoAnswered has the second keys of the chat messages that its reply answers too (K2).
 	AlsoAnswered []string
 
-	flight *flight // nil before it runs
+	flight    *flight // nil before it runs
+	recording *recording
 }
 
 // agent returns a seat's agent. It asks about the opening now and not when the turn begins: by then a new revision may have
@@ -72,11 +74,11 @@ func (w *Worker) agent(handle string) (Agent, error) {
 // begin makes a turn of its triggers.
 func (w *Worker) begin(t commands.Tenure, agent Agent, todo []trigger, attempt int) *Turn {
 	turn := &Turn{
-		Request: Request{Seat: t.Lease.ID, AgentID: agent.ID, Epoch: t.Epoch, WorkKey: WorkKey(idsOf(todo)), Attempt: attempt, Baggage: todo[0].mail.Baggage, files: w.Files},
+		Request: runner.Request{Seat: t.Lease.ID, AgentID: agent.ID, Epoch: t.Epoch, WorkKey: WorkKey(idsOf(todo)), Attempt: attempt, Baggage: todo[0].mail.Baggage, FileReader: w.Files},
 		Run:     uuid.NewString(), Began: time.Now(), Rewords: rewords(agent.Runner),
 	}
 	for _, t := range todo {
-		turn.Events = append(turn.Events, TriggerEvent{
+		turn.Events = append(turn.Events, runner.TriggerEvent{
 			ID: t.mail.ID, Type: t.mail.Type, Time: t.mail.Time, Data: t.mail.Data, Conversation: t.mail.Conversation,
 			Sender: t.mail.From(), SenderName: t.mail.SenderName, Baggage: t.mail.Baggage,
 			Actor: t.mail.Actor, Source: outsideSource(t.mail), Subject: t.mail.Subject, Attachments: t.mail.Attachments,
@@ -138,7 +140,7 @@ func (t *Turn) Caller() tool.Run {
 	}
 }
 
-func external(e TriggerEvent) bool { return e.Type == events.ExternalNotification }
+func external(e runner.TriggerEvent) bool { return e.Type == events.ExternalNotification }
 
 // remember records the turn's episode. If that fails, the turn is still done.
 func (w *Worker) remember(ctx context.Context, tenure commands.Tenure, t *Turn, c events.TurnCompleted) {

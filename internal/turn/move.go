@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"sync"
+
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 // This file ends the model turns that would hold up a planned move of a seat with lease_ttl (ADR 0111).
 
 // errMoved ends a turn that is to go on at its step on the seat's next holder.
-var errMoved = fmt.Errorf("%w: the seat moves, and the turn goes on there", ErrFenced)
+var errMoved = fmt.Errorf("%w: the seat moves, and the turn goes on there", runner.ErrFenced)
 
 // moving is a flight's part in a move. Once wanted is set no outside call begins, and the turn ends when its last one
 // returns.
@@ -73,7 +75,7 @@ func (f *flight) endCall(over bool) {
 func (b *inbox) stillForMove(ctx context.Context) error {
 	agent, err := b.main.worker.Agents.Agent(b.main.seat())
 	patience := leaseTTL(b.main.m.Tenure, agent)
-	if err != nil || patience == 0 || !resumes(agent.Runner) { // err: the seat has left the company, and has no next holder
+	if err != nil || patience == 0 || !agent.Runner.Traits().Resumes { // err: the seat has left the company, and has no next holder
 		return b.gate.still(ctx)
 	}
 	for ; ; patience = readAgain { // calls end, and a turn that has passed the gate may not be among the flights yet

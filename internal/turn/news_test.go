@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -100,9 +101,9 @@ func TestWakeUpThatNamesNoMessageBefore(t *testing.T) {
 		defer d.kill()
 		d.admit(nil)
 		sent := make(chan struct{})
-		a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 			<-sent
-			return turn.Reply{JSON: []byte(`{}`)}, nil
+			return runner.Reply{JSON: []byte(`{}`)}, nil
 		})
 		send(t, f, "e1", "e2", "e3")
 		synctest.Wait()

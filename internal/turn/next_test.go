@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -78,7 +79,7 @@ func TestM9BusySeatReflects(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f, a := fleetOf(t), &agent{}
 			last := time.Now()
-			a.set(func(ctx context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+			a.set(func(ctx context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 				d := takes
 				if req.Events[0].ID[0] == 'e' {
 					if gap := time.Since(last); gap > 6*time.Minute {
@@ -88,9 +89,9 @@ func TestM9BusySeatReflects(t *testing.T) {
 				}
 				select {
 				case <-ctx.Done():
-					return turn.Reply{}, context.Cause(ctx)
+					return runner.Reply{}, context.Cause(ctx)
 				case <-time.After(d):
-					return turn.Reply{JSON: []byte(`{}`)}, nil
+					return runner.Reply{JSON: []byte(`{}`)}, nil
 				}
 			})
 			d := reflective(t, f, a)

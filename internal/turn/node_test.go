@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // fleetOfNodes is a fleet whose nodes run the seats dev and ops.
@@ -31,7 +31,7 @@ func fleetOfNodes(t *testing.T) *seattest.Fleet {
 func boot(t *testing.T, f *seattest.Fleet, id string, a *agent) *nodetest.Node {
 	t.Helper()
 	n := nodetest.Start(t.Context(), f, id, func(_ *nodetest.Node, g *node.Given) {
-		g.Runner = func(company.Role) turn.Runner { return a }
+		g.Runner = func(company.Role) runner.Runner { return a }
 	})
 	t.Cleanup(func() {
 		if err := n.Stop(); err != nil {
@@ -80,9 +80,9 @@ func TestSchedule15KilledBeforeTheSettle(t *testing.T) {
 		a := &agent{}
 		n := boot(t, f, "a", a)
 		f.Until(func() bool { return len(n.Held()) == 2 })
-		a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 			n.Conn.Faults.DropWrite(events.StreamCursor, f.Subjects.Cursor("dev", events.Inbox), 1000) // the settle
-			return turn.Reply{JSON: []byte(`{}`)}, nil
+			return runner.Reply{JSON: []byte(`{}`)}, nil
 		})
 		send(t, f, "e1")
 		f.Until(func() bool { _, ok := completed(t, f, "e1"); return ok })
@@ -115,18 +115,18 @@ func TestCase9CutOffMidTurn(t *testing.T) {
 		f.Until(func() bool { return len(n.Held()) == 2 })
 		var lastCall time.Time
 		ended := make(chan time.Time, 1)
-		a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 			for ctx.Err() == nil {
 				if _, err := calls.Call(ctx, "1", tool.NameSeatStatus, json.RawMessage(`{"seat":"ops"}`)); err != nil {
 					break
 				}
 				lastCall = time.Now()
-				if _, err := (turn.Echo{Delay: 10 * time.Millisecond}).Run(ctx, turn.Request{}, nil); err != nil {
+				if _, err := (runner.Echo{Delay: 10 * time.Millisecond}).Run(ctx, runner.Request{}, nil); err != nil {
 					break
 				}
 			}
 			ended <- time.Now()
-			return turn.Reply{}, turn.ErrFenced
+			return runner.Reply{}, runner.ErrFenced
 		})
 		send(t, f, "e1", "e2")
 		f.Advance(time.Minute)

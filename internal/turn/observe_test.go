@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -60,12 +61,12 @@ func TestLookBacksAreCounted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f, a, seen := fleetOf(t), &agent{}, &tally{}
-		a.set(func(ctx context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 			if req.Events[0].Type == events.ReflectionDue {
 				<-ctx.Done()
-				return turn.Reply{}, context.Cause(ctx)
+				return runner.Reply{}, context.Cause(ctx)
 			}
-			return turn.Reply{JSON: []byte(`{}`)}, nil
+			return runner.Reply{JSON: []byte(`{}`)}, nil
 		})
 		d := reflective(t, f, a, func(w *turn.Worker) { w.Observe = seen })
 		if _, err := f.Op.Send(t.Context(), events.Mail{Handle: "dev", Mailbox: events.Reflect, ID: "task", Type: events.TaskAssigned, Time: time.Now(), Data: []byte(`{}`)}); err != nil {

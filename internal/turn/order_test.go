@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -98,7 +99,7 @@ func TestOrderOfMail(t *testing.T) {
 		},
 		"a job goes first after the whole seat has waited": {
 			script: "pause b1 c1 a! resume", order: "a! a! b1 c1",
-			ends: func() error { return &turn.WaitError{Until: time.Now().Add(time.Minute)} },
+			ends: func() error { return &runner.WaitError{Until: time.Now().Add(time.Minute)} },
 		},
 		"a job does not wait for mail that a provider has interrupted": {
 			script: "a1 a2 1s a! 2s b1", order: "a1 a! b1 a1 a2",
@@ -130,7 +131,7 @@ func TestOrderOfMail(t *testing.T) {
 			t.Run(fmt.Sprintf("%s/concurrency %d", name, n), func(t *testing.T) {
 				withWide(t, n, func(w *wide) {
 					ends := c.ends
-					w.onTurn(func(_ context.Context, req turn.Request, _ turn.Calls) (err error) {
+					w.onTurn(func(_ context.Context, req runner.Request, _ runner.Calls) (err error) {
 						if id := req.Events[0].ID; ends != nil && (id == "a1" || id == "a!") {
 							err, ends = ends(), nil
 						}
@@ -256,7 +257,7 @@ func (c callOfA1) Unreturned(ctx context.Context, t commands.Tenure, thread stri
 func TestFailedMailTakesNonePastMailThatWaitsForACall(t *testing.T) {
 	withWide(t, 1, func(w *wide) {
 		var turns atomic.Int32
-		w.onTurn(func(context.Context, turn.Request, turn.Calls) error {
+		w.onTurn(func(context.Context, runner.Request, runner.Calls) error {
 			if turns.Add(1) <= 2 {
 				return errors.New("no")
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -125,26 +126,26 @@ func TestEveryWriteOfEveryOutcomeFails(t *testing.T) {
 	}{
 		"done":      {writes: []string{"answer", "episode", "completion", "ack"}},
 		"suspended": {call: "suspend", writes: []string{"episode", "job", "completion", "ack"}},
-		"stopped":   {err: turn.ErrStoppedByPerson, writes: []string{"answer", "episode", "completion", "ack"}},
+		"stopped":   {err: runner.ErrStoppedByPerson, writes: []string{"answer", "episode", "completion", "ack"}},
 		"panicked":  {writes: []string{"nak", "answer", "episode", "completion", "report", "ack"}},
 		"broke":     {call: "act", err: errors.New("broke"), writes: []string{"nak", "answer", "episode", "completion", "report", "ack"}},
 		"failed":    {err: errors.New("failed"), writes: []string{"nak"}},
-		"waits":     {err: &turn.WaitError{Until: never}, writes: []string{"nak"}},
-		"exhausted": {err: &turn.WaitError{Until: never, Limit: 1, Reason: "over_budget"}, writes: []string{"nak", "park", "answer", "report", "ack"}},
+		"waits":     {err: &runner.WaitError{Until: never}, writes: []string{"nak"}},
+		"exhausted": {err: &runner.WaitError{Until: never, Limit: 1, Reason: "over_budget"}, writes: []string{"nak", "park", "answer", "report", "ack"}},
 	} {
 		for i, first := range c.writes {
 			for _, second := range c.writes[i:] {
 				t.Run(fmt.Sprint(name, "/", first, "+", second), func(t *testing.T) {
 					synctest.Test(t, func(t *testing.T) {
 						f, a, stored := fleetOf(t), &agent{}, &atomic.Bool{}
-						a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+						a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 							if _, _ = calls.Call(ctx, "1", c.call, []byte(`{}`)); name == "panicked" {
 								panic("boom")
 							}
 							if c.err != nil {
-								return turn.Reply{}, c.err
+								return runner.Reply{}, c.err
 							}
-							return turn.Reply{JSON: []byte(`1`)}, nil
+							return runner.Reply{JSON: []byte(`1`)}, nil
 						})
 						d := sit(t, f, a, withOutage(stored, first, second))
 						if _, err := f.Op.Send(t.Context(), question("q1")); err != nil {
@@ -182,8 +183,8 @@ func sendWith(t *testing.T, d *desk, id, conversation string, b events.Baggage) 
 func TestWaitSpendsNoAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOf(t), &agent{}
-		a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
-			return turn.Reply{}, &turn.WaitError{Until: time.Now().Add(time.Hour), Why: "rate limit"}
+		a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
+			return runner.Reply{}, &runner.WaitError{Until: time.Now().Add(time.Hour), Why: "rate limit"}
 		})
 		d := sit(t, f, a)
 		for i, scope := range []string{"a", "a", "a", "b", "a"} {

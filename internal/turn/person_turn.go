@@ -8,8 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/agent/llm"
-	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
@@ -48,8 +47,8 @@ func (w *Worker) Transcribe(ctx context.Context, tenure commands.Tenure, p Perso
 	a.recordInput("")
 	c := p.completion(tenure, t)
 	if r := t.recording; r != nil {
-		if t.Recollection != nil {
-			r.Keep(t.Recollection.Scope(), m.Conversation, p.exchange(t))
+		if t.Recollection != nil && w.Records.PersonExchange != nil {
+			r.Keep(t.Recollection.Scope(), m.Conversation, events.ExchangeKept{Messages: w.Records.PersonExchange(t.Request, p.Note()), Knew: t.Knew})
 		}
 		r.End(p.lastStep(c), false)
 		r.Sync(ctx)
@@ -85,7 +84,7 @@ func (p PersonTurn) completion(tenure commands.Tenure, t *Turn) events.TurnCompl
 		c.Outcome = events.OutcomeFailed
 		c.Why = events.NoAnswerFrom(m.Handle)
 	default:
-		c.Outcome, c.Why = events.OutcomeStopped, ErrStoppedByPerson.Error()
+		c.Outcome, c.Why = events.OutcomeStopped, runner.ErrStoppedByPerson.Error()
 	}
 
 	return c
@@ -103,8 +102,8 @@ func (p PersonTurn) lastStep(c events.TurnCompleted) events.TurnStep {
 	return end
 }
 
-// note is what stands in the history in place of the agent's answer. isPersonsNote goes by its words.
-func (p PersonTurn) note() string {
+// Note is what stands in the history in place of the agent's answer. isPersonsNote in package model goes by its words.
+func (p PersonTurn) Note() string {
 	if p.Undelivered {
 		return fmt.Sprintf("(%s, a person of the company, wrote this in my place, but it was not delivered. The customer has probably not read it.)", p.Person)
 	}
@@ -114,17 +113,8 @@ func (p PersonTurn) note() string {
 	return fmt.Sprintf("(I did not answer this: %s, a person of the company, had the conversation.)", p.Person)
 }
 
-// exchange returns p as a model's later turns read it. It has the calls that a stopped turn made for the mail.
-func (p PersonTurn) exchange(t *Turn) events.ExchangeKept {
-	mail := t.shown().Events
-	mail[0].Data = shortJSON(mail[0].Data, maxPastText)
-	line := userLine(struct {
-		Type   string         `json:"type"`
-		Events []TriggerEvent `json:"events"`
-		Before []tool.Past    `json:"before,omitempty"`
-	}{"turn", mail, pastCalls(t.Request, maxPastText)})
-	return events.ExchangeKept{Messages: encodePast([]llm.ChatMessage{line, pastAnswer(p.note())}), Knew: t.Knew}
-}
+// maxRememberedReply is how much of a person's reply is passed to the memory, in bytes.
+const maxRememberedReply = 32 << 10
 
 // remembered returns the turn and its completion as memory is to word them. An episode has only texts, so these say who spoke.
 func (p PersonTurn) remembered(t Turn, c events.TurnCompleted) (Turn, events.TurnCompleted) {
@@ -132,9 +122,9 @@ func (p PersonTurn) remembered(t Turn, c events.TurnCompleted) (Turn, events.Tur
 		var said struct{ Text string }
 		_ = json.Unmarshal(p.Mail.Data, &said) // a holder has encoded it
 		reply := t.Events[0]
-		reply.Data, _ = json.Marshal(fmt.Sprintf("%s, a person of the company, wrote to the customer: %s", p.Person, steps.Shorten(said.Text, maxPastText)))
-		t.Events = []TriggerEvent{reply}
+		reply.Data, _ = json.Marshal(fmt.Sprintf("%s, a person of the company, wrote to the customer: %s", p.Person, steps.Shorten(said.Text, maxRememberedReply)))
+		t.Events = []runner.TriggerEvent{reply}
 	}
-	c.Reply, _ = json.Marshal(p.note()) // strings always encode
+	c.Reply, _ = json.Marshal(p.Note()) // strings always encode
 	return t, c
 }

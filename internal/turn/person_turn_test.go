@@ -9,6 +9,8 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -29,7 +31,7 @@ func (m *episodes) Record(_ context.Context, _ commands.Tenure, t turn.Turn, c e
 
 func (*episodes) Open(t *turn.Turn) { t.Recollection = wholeSeat{} }
 
-type wholeSeat struct{ turn.Recollection }
+type wholeSeat struct{ runner.Recollection }
 
 func (wholeSeat) Scope() string { return "" }
 
@@ -106,7 +108,7 @@ func TestATranscribedMailHasARecordAndAnExchange(t *testing.T) {
 		leveltest.Raise(t, f.Conn)
 		d := sit(t, f, &agent{}, func(w *turn.Worker) {
 			w.Memory = &episodes{then: func() {}}
-			w.Records = &turn.Records{Writer: steps.NewWriter(f.Op, w.Log), Revision: func() (uint64, bool) { return 1, true }}
+			w.Records = &turn.Records{PersonExchange: model.PersonExchange, Writer: steps.NewWriter(f.Op, w.Log), Revision: func() (uint64, bool) { return 1, true }}
 			go w.Records.Writer.Run(t.Context())
 		})
 		p := personTurn("m", events.TaskAssigned, "")

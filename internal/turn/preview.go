@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/mail/preview"
 )
@@ -18,7 +19,7 @@ var errAborted = errors.New("the attempt panicked")
 
 // Preview lets callers watch the worker's attempts.
 func (w *Worker) Preview(hub previewHub) {
-	w.Around = append(w.Around, func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (_ Reply, err error) {
+	w.Around = append(w.Around, func(ctx context.Context, t *Turn, next func(context.Context) (runner.Reply, error)) (_ runner.Reply, err error) {
 		if t.Events[0].Type == events.ReflectionDue { // it reads the turns of many callers, and answers none
 			return next(ctx)
 		}

@@ -10,10 +10,8 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	"github.com/seat-tenure/tenure/internal/lib/health"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
@@ -24,6 +22,9 @@ type Records struct {
 	Reader steps.Reader
 	// Revision returns that of the company; enabled is false while no record is to be kept.
 	Revision func() (revision uint64, enabled bool)
+	// PersonExchange returns the mail of a PersonTurn, and the note that stands for its answer, as the messages of a
+	// model's history. If it is nil, the history has only the turn's episode.
+	PersonExchange func(req runner.Request, note string) json.RawMessage
 
 	failing atomic.Bool // the last read got no answer
 }
@@ -54,15 +55,33 @@ func (r *Records) read(ctx context.Context, rerun bool, read func(context.Contex
 	return err
 }
 
-// recording is what an attempt shares with its runner about its record. It is nil if there is none.
+// Exchanges implements runner.History.
+func (r *Records) Exchanges(ctx context.Context, seat, scope, conversation string, recent []string) (kept map[string]events.ExchangeKept, err error) {
+	err = r.read(ctx, false, func(ctx context.Context) (err error) {
+		kept, err = r.Reader.Exchanges(ctx, seat, scope, conversation, recent)
+		return err
+	})
+	return kept, err
+}
+
+// DropExchanges implements runner.History.
+func (r *Records) DropExchanges(ctx context.Context, seat, scope, conversation, before string) error {
+	ctx, cancel := context.WithTimeout(ctx, readFailingFor)
+	defer cancel()
+	return r.Reader.DropExchanges(ctx, seat, scope, conversation, before)
+}
+
+// recording is the record of an attempt. It is nil if there is none.
 type recording struct {
 	*steps.Recorder
-	records *Records                       // nil in a rehearsal, which reads and purges nothing
-	kept    map[string]events.ExchangeKept // the history of a rehearsal
+	runner.Recording
+	records *Records // nil in a rehearsal, which reads and purges nothing
+}
 
-	progress []events.TurnStep    // of earlier attempts, which a Model goes on from
-	exchange *events.ExchangeKept // set by a Model: this turn for the history
-	restart  bool                 // set by a Model: the next attempt is to begin anew
+// record gives the turn its record.
+func (t *Turn) record(recorder *steps.Recorder, records *Records, history runner.History) {
+	t.recording = &recording{Recorder: recorder, Recording: runner.Recording{History: history}, records: records}
+	t.Recording = &t.recording.Recording
 }
 
 // stored reports whether there is a record, and it goes to the stream.
@@ -89,12 +108,12 @@ func (w *Worker) startRecord(ctx context.Context, t *Turn, owner events.Incarnat
 		EventIDs: ids, Conversation: t.Events[0].Conversation, Sender: t.Events[0].Sender, Scope: t.Baggage.Scope,
 		Others: slices.DeleteFunc(t.People(), func(p string) bool { return p == t.Events[0].Sender }), Chains: t.chains(),
 	}, alone)
-	recorder.Add(events.TurnStep{Kind: events.StepStarted, At: t.Began, Revision: revision, Requester: t.Baggage.Requester, Program: t.about != nil})
-	if t.about != nil {
-		t.about.recorder = recorder
+	recorder.Add(events.TurnStep{Kind: events.StepStarted, At: t.Began, Revision: revision, Requester: t.Baggage.Requester, Program: t.About != nil})
+	if t.About != nil {
+		t.About.Recorder = recorder
 	}
 
-	t.recording = &recording{Recorder: recorder, records: w.Records}
+	t.record(recorder, w.Records, w.Records)
 	return steps.With(ctx, recorder)
 }
 
@@ -105,14 +124,15 @@ func (a *attempt) recordInput(traceID string) {
 		return
 	}
 	// Unlike agents, readers of the record need a file's digest, to ask for its bytes.
-	for _, e := range a.turn.editFiles(func(f *events.Attachment) { f.Scope, f.Mail = "", "" }).Events {
+	for _, e := range a.turn.EditFiles(func(f *events.Attachment) { f.Scope, f.Mail = "", "" }).Events {
 		mail, _ := json.Marshal(e) // its data was checked when the mail was read
 		r.Add(events.TurnStep{Kind: events.StepMail, Input: mail, Trace: traceID})
 	}
-	if agent, ok := a.agent.Runner.(interface {
-		Instructions(Request) (model, text string)
-	}); ok {
-		model, text := agent.Instructions(a.turn.Request)
+	if a.agent.Runner == nil { // a person had the turn
+		return
+	}
+	if instructions := a.agent.Runner.Traits().Instructions; instructions != nil {
+		model, text := instructions(a.turn.Request)
 		r.Add(events.TurnStep{Kind: events.StepInstructions, Model: model, Text: text})
 	}
 }
@@ -124,7 +144,7 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 	if r == nil {
 		return
 	}
-	end := events.TurnStep{Took: events.MillisOf(time.Since(t.Began)), Outcome: string(o.Ending), Output: a.final, Usage: t.Usage, Final: r.restart}
+	end := events.TurnStep{Took: events.MillisOf(time.Since(t.Began)), Outcome: string(o.Ending), Output: a.final, Usage: t.Usage, Final: r.Restart}
 	if a.next != "" {
 		end.Outcome = "suspended"
 	}
@@ -138,19 +158,19 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 		end.Error = a.err.Error()
 	}
 	// A former holder's version must not replace its successor's.
-	if r.exchange != nil && o.Recorded != "" {
-		if err := w.fence(t); err == nil || errors.Is(err, ErrStoppedByPerson) {
-			r.exchange.Knew = t.Knew
-			r.Keep(t.Recollection.Scope(), t.Events[0].Conversation, *r.exchange)
+	if r.Exchange != nil && o.Recorded != "" {
+		if err := w.fence(t); err == nil || errors.Is(err, runner.ErrStoppedByPerson) {
+			r.Exchange.Knew = t.Knew
+			r.Keep(t.Recollection.Scope(), t.Events[0].Conversation, *r.Exchange)
 		}
 	}
 	r.End(end, o.Ending == EndFailed || o.Ending == EndBroke || o.Ending == EndPanicked)
-	if resumes(a.agent.Runner) {
+	if a.agent.Runner.Traits().Resumes {
 		r.Sync(ctx)
 	}
 }
 
-// Call implements Calls, and adds the call to the record.
+// Call implements runner.Calls, and adds the call to the record.
 func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
 	t, _ := a.tools.Find(name)
 	began := time.Now()
@@ -171,8 +191,8 @@ func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage
 	if holdsMove {
 		defer func() { a.flight.endCall(a.over.Load()) }() // after the step, which the next holder goes on from
 	}
-	s := callStep(began, id, name, verdict.Args, value, err)
-	s.Local, s.Final = t.Here, a.over.Load() || errors.Is(err, ErrFenced) || ctx.Err() != nil
+	s := runner.CallStep(began, id, name, verdict.Args, value, err)
+	s.Local, s.Final = t.Here, a.over.Load() || errors.Is(err, runner.ErrFenced) || ctx.Err() != nil
 	if err != nil { // else the result of an earlier attempt's call may have answered it
 		s.Rule = verdict.Rule
 	}
@@ -180,21 +200,12 @@ func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage
 	return value, err
 }
 
-func callStep(began time.Time, id, name string, args, value json.RawMessage, err error) events.TurnStep {
-	s := events.TurnStep{
-		Kind: events.StepCall, At: began, Took: events.MillisOf(time.Since(began)), CallID: id, Tool: name, Input: args, Output: value,
-		Outcome: string(callOutcome(err)),
+// newAbout returns nil unless the runner's agent can report, and the fleet can store the report.
+func (w *Worker) newAbout(r runner.Runner) *runner.About {
+	stored := w.Hooks.RecordsVersions != nil && w.Hooks.RecordsVersions()
+	if !r.Traits().Reports || !stored {
+		return nil
 	}
-	if err != nil {
-		s.Error = err.Error()
-	}
-	if failed, ok := errors.AsType[*health.Error](err); ok {
-		s.Text = failed.Request // not in Error, which a resumed attempt and a rehearsal show to the model
-	}
-	if refused := errcode.Of(err); refused != nil {
-		s.Refusal = string(refused.Code)
-	} else if failed, ok := errors.AsType[*tool.ResultError](err); ok {
-		s.Output = failed.Result
-	}
-	return s
+
+	return &runner.About{Hider: w.Hooks.Hider}
 }

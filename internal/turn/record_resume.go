@@ -7,29 +7,24 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
-// resumes reports whether a runner goes on from the steps of earlier attempts.
-func resumes(r Runner) bool {
-	agent, ok := r.(interface{ Resumes() bool })
-	return ok && agent.Resumes()
-}
-
 // resume returns the steps of earlier attempts that this one goes on from, and records that it does. Without an answer
 // from the stream there are none, and the turn starts again, knowing its calls.
 func (w *Worker) resume(ctx context.Context, a *attempt) []events.TurnStep {
 	t, r := a.turn, a.turn.recording
-	if !r.stored() || !resumes(a.agent.Runner) {
+	if !r.stored() || !a.agent.Runner.Traits().Resumes {
 		return nil
 	}
 	rerun := t.Attempt > 1 || a.continued
 	var earlier []steps.Attempt // also of a first attempt: one that waited was refunded
 	if err := r.records.read(ctx, rerun, func(ctx context.Context) (err error) {
-		if !rerun && !t.ranBefore { // it can have only old records, of mail that was parked and has been sent again
+		if !rerun && !t.RanBefore { // it can have only old records, of mail that was parked and has been sent again
 			has, err := r.records.Reader.HasOther(ctx, t.Seat, t.Events[0].Conversation, t.WorkKey, t.Run)
 			if err == nil && !has {
 				return nil
@@ -51,7 +46,7 @@ func (w *Worker) resume(ctx context.Context, a *attempt) []events.TurnStep {
 	if len(p.Steps) > 0 {
 		r.Add(events.TurnStep{Kind: events.StepResumed, From: p.From, Taken: len(p.Steps)})
 	}
-	r.progress = p.Steps
+	r.Progress = p.Steps
 	return p.Steps
 }
 
@@ -62,8 +57,8 @@ func (t *Turn) sameWork(e steps.Attempt) bool {
 		return false
 	}
 	return !slices.ContainsFunc(e.Steps, func(s events.TurnStep) bool {
-		var had TriggerEvent
-		return s.Kind == events.StepMail && (json.Unmarshal(s.Input, &had) != nil || !slices.ContainsFunc(t.Events, func(has TriggerEvent) bool {
+		var had runner.TriggerEvent
+		return s.Kind == events.StepMail && (json.Unmarshal(s.Input, &had) != nil || !slices.ContainsFunc(t.Events, func(has runner.TriggerEvent) bool {
 			return has.ID == had.ID && has.Sender == had.Sender && sameData(has.Data, had.Data) &&
 				slices.EqualFunc(has.Attachments, had.Attachments, func(a, b events.Attachment) bool { return a.Name == b.Name && a.Bytes == b.Bytes })
 		}))
@@ -82,7 +77,7 @@ func sameData(a, b json.RawMessage) bool {
 func unstepped(before []tool.Past, taken []events.TurnStep) []tool.Past {
 	left := slices.Clone(before)
 	for _, s := range taken {
-		args, is := object(s.Input)
+		args, is := runner.ArgsObject(s.Input)
 		if s.Kind != events.StepCall || !is {
 			continue
 		}
@@ -98,7 +93,7 @@ func unstepped(before []tool.Past, taken []events.TurnStep) []tool.Past {
 func countCalls(kit *tool.Kit, taken []events.TurnStep) {
 	for _, s := range taken {
 		_, found := kit.Find(s.Tool)
-		if args, is := object(s.Input); s.Kind == events.StepCall && found && is && s.Refusal != string(errcode.OnRecord) {
+		if args, is := runner.ArgsObject(s.Input); s.Kind == events.StepCall && found && is && s.Refusal != string(errcode.OnRecord) {
 			kit.Count(s.Tool, args)
 		}
 	}

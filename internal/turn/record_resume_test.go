@@ -9,6 +9,8 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -56,7 +58,7 @@ func TestOnlyMailWithAPastHasItsRecordsListed(t *testing.T) {
 			f := seattest.New(t, 15*time.Second)
 			leveltest.Raise(t, f.Conn)
 			writer := steps.NewWriter(commands.New(broker.NewLog(f.Conn), f.Subjects, owner), slog.New(slog.DiscardHandler))
-			req := turn.Request{Seat: "s", Attempt: 1, WorkKey: turn.WorkKey([]string{"m"}), Events: []turn.TriggerEvent{{ID: "m"}}}
+			req := runner.Request{Seat: "s", Attempt: 1, WorkKey: turn.WorkKey([]string{"m"}), Events: []runner.TriggerEvent{{ID: "m"}}}
 			for _, run := range c.recorded {
 				a := events.TurnAttempt{Run: run, Attempt: 1, Epoch: 1, Owner: owner, Began: time.Now(), WorkKey: req.WorkKey, EventIDs: []string{"m"}}
 				writer.Begin(req.Seat, a, nil).Add(events.TurnStep{Kind: events.StepAnswer, Text: "Done."})
@@ -68,7 +70,7 @@ func TestOnlyMailWithAPastHasItsRecordsListed(t *testing.T) {
 			}
 			c.stream.Stream = f.Conn.Stream(events.StreamTurns)
 			reader := steps.Reader{Stream: &c.stream, Subjects: f.Subjects, Keep: func() time.Duration { return time.Hour }}
-			if taken := turn.Resumed(t.Context(), req, thisRun, reader, c.ranBefore); len(taken) != c.taken || c.stream.listings != c.listings {
+			if taken := turn.Resumed(t.Context(), model.Model{}, req, thisRun, reader, c.ranBefore); len(taken) != c.taken || c.stream.listings != c.listings {
 				t.Errorf("%s: took %d steps after %d listings, want %d after %d", name, len(taken), c.stream.listings, c.taken, c.listings)
 			}
 		})
@@ -79,11 +81,11 @@ func TestARefundedAttemptCountsAsAPast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOf(t), &agent{}
 		ranBefore := make(chan bool, 3)
-		a.set(func(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
-			if ranBefore <- req.RanBefore(); len(ranBefore) == 1 {
-				return turn.Reply{}, &turn.WaitError{Until: time.Now().Add(time.Minute)}
+		a.set(func(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
+			if ranBefore <- req.RanBefore; len(ranBefore) == 1 {
+				return runner.Reply{}, &runner.WaitError{Until: time.Now().Add(time.Minute)}
 			}
-			return turn.Reply{JSON: []byte("{}")}, nil
+			return runner.Reply{JSON: []byte("{}")}, nil
 		})
 		send(t, f, "first", "second")
 		sit(t, f, a)

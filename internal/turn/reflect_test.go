@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -64,13 +65,13 @@ func TestM9ReflectionComesAtRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOf(t), &agent{}
 		thinks := true
-		a.set(func(ctx context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 			if req.Events[0].Type == events.ReflectionDue && thinks {
 				thinks = false
 				<-ctx.Done()
-				return turn.Reply{}, context.Cause(ctx)
+				return runner.Reply{}, context.Cause(ctx)
 			}
-			return turn.Reply{JSON: []byte(`{}`)}, nil
+			return runner.Reply{JSON: []byte(`{}`)}, nil
 		})
 		d := reflective(t, f, a)
 		due(t, f, "back")
@@ -100,9 +101,9 @@ func TestM9ReflectionIsNotWaitedFor(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOf(t), &agent{}
-		a.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, _ runner.Request, _ runner.Calls) (runner.Reply, error) {
 			<-ctx.Done()
-			return turn.Reply{}, context.Cause(ctx)
+			return runner.Reply{}, context.Cause(ctx)
 		})
 		d := reflective(t, f, a)
 		due(t, f, "back")
@@ -146,19 +147,19 @@ func TestLookBackMakesWayForFree(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOf(t), &agent{}
-		a.set(func(ctx context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 			if req.Events[0].Type == events.ReflectionDue && req.Attempt != 1 {
 				t.Errorf("attempt %d", req.Attempt)
 			}
 			if req.Events[0].Type == events.ReflectionDue {
 				<-ctx.Done()
-				return turn.Reply{}, context.Cause(ctx)
+				return runner.Reply{}, context.Cause(ctx)
 			}
-			return turn.Reply{JSON: []byte(`{}`)}, nil
+			return runner.Reply{JSON: []byte(`{}`)}, nil
 		})
 		d := reflective(t, f, a)
 		due(t, f, "back")
-		for i := range turn.Budget + 2 {
+		for i := range runner.MaxAttempts + 2 {
 			d.beats(15)
 			send(t, f, fmt.Sprint("e", i))
 		}
@@ -175,12 +176,12 @@ func TestLookBackMakesWayForADrop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOf(t), &agent{}
 		fails := failFor("bad", 1000)
-		a.set(func(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 			if req.Events[0].ID != "back" {
 				return fails(ctx, req, calls)
 			}
 			<-ctx.Done()
-			return turn.Reply{}, context.Cause(ctx)
+			return runner.Reply{}, context.Cause(ctx)
 		})
 		d := reflective(t, f, a)
 		send(t, f, "bad")
@@ -206,15 +207,15 @@ func TestLookBackBesideFailingMail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOf(t), &agent{}
 		fails := failFor("bad", 1000)
-		a.set(func(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 			if req.Events[0].ID != "back" {
 				return fails(ctx, req, calls)
 			}
 			select {
 			case <-ctx.Done():
-				return turn.Reply{}, context.Cause(ctx)
+				return runner.Reply{}, context.Cause(ctx)
 			case <-time.After(deskTTL): // three heartbeats
-				return turn.Reply{JSON: []byte(`{}`)}, nil
+				return runner.Reply{JSON: []byte(`{}`)}, nil
 			}
 		})
 		d := reflective(t, f, a)

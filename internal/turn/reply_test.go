@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 // TestReplyThatCannotBeKept proves that a turn is done, and its record can be read, whatever its agent replies.
@@ -19,8 +19,8 @@ func TestReplyThatCannotBeKept(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f, a := fleetOf(t), &agent{}
-			a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
-				return turn.Reply{JSON: json.RawMessage(reply)}, nil
+			a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
+				return runner.Reply{JSON: json.RawMessage(reply)}, nil
 			})
 			sit(t, f, a)
 			send(t, f, "e1")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -48,10 +49,10 @@ func TestCallThatMayHaveBeenMadeIsNotSaidToBeDenied(t *testing.T) {
 			earlier := tool.Past{Tool: name, Same: tool.SameCall(name, []byte(`{"checked":1}`)), Outcome: events.CallUnknown, Nth: nth}
 			earlier.Scope = tool.Run{Seat: "dev", WorkKey: "e1"}.Scope()
 			d := &diary{before: []tool.Past{earlier}}
-			a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+			a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 				_, err := calls.Call(ctx, "1", name, json.RawMessage(`{}`))
 				read <- err
-				return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+				return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 			})
 			sit(t, f, a, func(w *turn.Worker) {
 				w.Memory, w.Jobs = d, &verdicts{left: []rules.Verdict{{Then: company.Deny}}}
@@ -83,10 +84,10 @@ func TestCallsFollowTheirVerdict(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, a, d, read := fleetOf(t), &agent{}, &diary{refuse: c.refuse}, make(chan string, 9)
-				a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 					value, err := calls.Call(ctx, "1", "stock", json.RawMessage(`{}`))
 					read <- fmt.Sprint(string(value), err)
-					return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+					return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 				})
 				sit(t, f, a, func(w *turn.Worker) { w.Memory, w.Tools, w.Jobs = d, d.tools, &verdicts{left: c.verdicts} })
 				send(t, f, "e1")

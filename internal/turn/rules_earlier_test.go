@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -75,16 +77,16 @@ func (r *ruledTurn) run(t *testing.T, name string, v rules.Verdict) {
 		f, a := fleetOf(t), &agent{}
 		leveltest.Raise(t, f.Conn)
 		r.left = []rules.Verdict{v}
-		a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 			if !r.approved {
 				value, err := calls.Call(ctx, "1", name, json.RawMessage(`{}`))
 				r.reads = fmt.Sprint(string(value), err)
 			}
-			return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+			return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 		})
 		sit(t, f, a, func(w *turn.Worker) {
 			w.Memory, w.Tools, w.Jobs = ruledMemory{&r.diary, &r.charged}, r.offered, r
-			w.Records = &turn.Records{Writer: steps.NewWriter(f.Op, w.Log), Revision: func() (uint64, bool) { return 1, true }}
+			w.Records = &turn.Records{PersonExchange: model.PersonExchange, Writer: steps.NewWriter(f.Op, w.Log), Revision: func() (uint64, bool) { return 1, true }}
 			go w.Records.Writer.Run(t.Context())
 		})
 		send(t, f, "e1")

@@ -1,14 +1,13 @@
 package turn_test
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -72,34 +71,8 @@ func TestALimitPersistsOnlyForMailThatMeetsItAlone(t *testing.T) {
 func TestLimitedMailWaitsAsAskedAndIsThenForgotten(t *testing.T) {
 	until := time.Now().Add(10 * time.Minute)
 	kept, err := turn.LimitedOnce(t.Context(), until)
-	if wait, is := errors.AsType[*turn.WaitError](err); !is || wait.Until.Before(until) || kept > 0 {
+	if wait, is := errors.AsType[*runner.WaitError](err); !is || wait.Until.Before(until) || kept > 0 {
 		t.Errorf("got %v, want a wait until %v; %d seats are kept", err, until, kept)
-	}
-}
-
-func TestWhichFailuresAreAnOutage(t *testing.T) {
-	timedOut, cancel := context.WithCancelCause(t.Context())
-	cancel(turn.ErrTurnTimeout)
-	for name, c := range map[string]struct {
-		err              error
-		turnIsOver, want bool
-		waited           time.Duration
-	}{
-		"the provider is down":          {err: &llm.LaterError{Err: errors.New("down")}, want: true},
-		"it refuses the key":            {err: &llm.LaterError{Err: llm.ErrKeyRefused, Refused: true}},
-		"it aborts its answer":          {err: &llm.LaterError{Err: llm.ErrAborted}},
-		"it hangs":                      {err: turn.ErrTurnTimeout, turnIsOver: true, waited: turn.DefaultTimeout / 4, want: true},
-		"it has had little time":        {err: turn.ErrTurnTimeout, turnIsOver: true},
-		"it declines at the last":       {err: llm.ErrDeclined, turnIsOver: true, waited: turn.DefaultTimeout},
-		"the timeout is not the turn's": {err: turn.ErrTurnTimeout, waited: turn.DefaultTimeout},
-	} {
-		ctx := t.Context()
-		if c.turnIsOver {
-			ctx = timedOut
-		}
-		if got := turn.Unavailable(ctx, c.err, time.Now().Add(-c.waited)); got != c.want {
-			t.Errorf("%s: got %t", name, got)
-		}
 	}
 }
 
@@ -112,7 +85,7 @@ func TestDeclinedMailIsRememberedOnlyIfItHasDoneSomething(t *testing.T) {
 }
 
 func TestWorkWithEarlierCallsHasBegun(t *testing.T) {
-	if !turn.WorkOf(&turn.Turn{Request: turn.Request{Events: make([]turn.TriggerEvent, 1), Before: []tool.Past{{Tool: "order"}}}}).Begun {
+	if !turn.WorkOf(&turn.Turn{Request: runner.Request{Events: make([]runner.TriggerEvent, 1), Before: []tool.Past{{Tool: "order"}}}}).Begun {
 		t.Error("it counts as new work")
 	}
 }
@@ -131,7 +104,7 @@ func TestWhichEarlierCallsAreBlanked(t *testing.T) {
 		"with somebody else":        {"his", []string{"lee's", "his"}, []string{"lee's", "his"}},
 		"her id is used again":      {"hers", []string{"hers"}, []string{"hers"}},
 	} {
-		next := &turn.Turn{Request: turn.Request{Events: []turn.TriggerEvent{{ID: c.mail}}, Before: []tool.Past{{Args: []byte("1"), Mail: c.of}}}}
+		next := &turn.Turn{Request: runner.Request{Events: []runner.TriggerEvent{{ID: c.mail}}, Before: []tool.Past{{Args: []byte("1"), Mail: c.of}}}}
 		turn.BlankErased(&turn.Worker{Erasures: erasingHers{}}, next)
 		if p := next.Before[0]; !slices.Equal(p.Mail, c.keeps) || (p.Args == nil) != (len(c.keeps) < len(c.of)) {
 			t.Errorf("%s: it is told %+v", name, p)

@@ -28,7 +28,7 @@ func leaseTTL(t commands.Tenure, agent Agent) time.Duration {
 
 // continues reports whether the turn goes on at its step after a move or the loss of the lease, even if it has acted.
 func (a *attempt) continues() bool {
-	return resumes(a.agent.Runner) && leaseTTL(a.box.m.Tenure, a.agent) > 0
+	return a.agent.Runner.Traits().Resumes && leaseTTL(a.box.m.Tenure, a.agent) > 0
 }
 
 // repeatable reports whether a turn that has replied is better run again than left without a completion. A short lease

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -34,10 +35,10 @@ func TestAReplyThatTheLedgerMissedRunsAgainOnlyIfThatIsSafe(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, a, memory, runs := fleetOf(t), &agent{}, &diary{}, make(chan struct{}, 9)
-				a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 					runs <- struct{}{}
 					_, err := calls.Call(ctx, "1", c.tool, json.RawMessage(`{}`))
-					return turn.Reply{JSON: json.RawMessage(`{}`)}, err
+					return runner.Reply{JSON: json.RawMessage(`{}`)}, err
 				})
 				d := sit(t, f, a, func(w *turn.Worker) { w.Agents, w.Memory, w.Tools = leased{a, c.ttl}, memory, memory.tools })
 				d.conn.Faults.Refuse(events.StreamWork, ">", 1000, events.ErrUnavailable)

@@ -16,6 +16,8 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	modelrunner "github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -24,7 +26,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (
@@ -93,8 +94,8 @@ func (s *till) boot(id string) *nodetest.Node {
 	pay := tool.Tool{Name: "shop__pay", Args: map[string]any{"type": "object"}, Outside: true, Hints: json.RawMessage(`{}`), Timeout: payTimeout}
 	n := nodetest.Start(s.t.Context(), s.Fleet, id, func(_ *nodetest.Node, g *node.Given) {
 		g.Tools = []tool.Tool{tool.OfServer(pay, s.pay)}
-		g.Runner = func(company.Role) turn.Runner {
-			return turn.Model{Chat: s.model.Chat("m"), Task: "Sell.", Timeout: time.Hour}
+		g.Runner = func(company.Role) runner.Runner {
+			return modelrunner.Model{Chat: s.model.Chat("m"), Task: "Sell.", Timeout: time.Hour}
 		}
 	})
 	s.t.Cleanup(func() { n.Kill(); <-n.Ended() })

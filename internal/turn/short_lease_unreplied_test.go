@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
@@ -20,9 +22,9 @@ import (
 func TestAStoppedTurnThatTheLedgerMissedDoesNotRunAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOf(t), &agent{}
-		a.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, _ runner.Request, _ runner.Calls) (runner.Reply, error) {
 			<-ctx.Done()
-			return turn.Reply{}, context.Cause(ctx)
+			return runner.Reply{}, context.Cause(ctx)
 		})
 		short := func(w *turn.Worker) { w.Agents = leased{a, shortTTL} }
 		d := sit(t, f, a, short)
@@ -52,7 +54,7 @@ func keepingSteps(t *testing.T, f *seattest.Fleet) func(*turn.Worker) {
 	leveltest.Raise(t, f.Conn)
 	reader := steps.Reader{Stream: f.Conn.Stream(events.StreamTurns), Subjects: f.Subjects, Keep: func() time.Duration { return time.Hour }}
 	return func(w *turn.Worker) {
-		w.Records = &turn.Records{Writer: steps.NewWriter(f.Op, w.Log), Reader: reader, Revision: func() (uint64, bool) { return 1, true }}
+		w.Records = &turn.Records{PersonExchange: model.PersonExchange, Writer: steps.NewWriter(f.Op, w.Log), Reader: reader, Revision: func() (uint64, bool) { return 1, true }}
 		go w.Records.Writer.Run(t.Context())
 	}
 }
@@ -81,7 +83,7 @@ func TestACallThatAMoveKeptFromBeginningIsNoStep(t *testing.T) {
 		_ = d.inboxes.Quiesce(ctx, "dev", "move") // the first call hangs
 		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := (*s.calls.Load()).Call(ctx, "2", "shop__pay", json.RawMessage(`{}`)); !errors.Is(err, turn.ErrFenced) {
+		if _, err := (*s.calls.Load()).Call(ctx, "2", "shop__pay", json.RawMessage(`{}`)); !errors.Is(err, runner.ErrFenced) {
 			t.Fatalf("a second call: %v", err)
 		}
 		d.detach(false)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/noreply"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
@@ -23,12 +24,12 @@ var (
 
 // OfferSilence runs the agent of a briefed turn, and lets it choose to send nothing. The reply is then events.SilentReply.
 // Seats that have asked need an answer, so their turns get no such offer.
-func OfferSilence(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) {
+func OfferSilence(ctx context.Context, t *Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error) {
 	if len(t.Questions.Owed) > 0 {
 		return next(ctx)
 	}
 	t.Briefing.Readers += silenceOffered
-	t.answersWriter = false
+	t.AnswersWriter = false
 	reply, err := next(ctx)
 	var said struct{ Text string }
 	if json.Unmarshal(reply.JSON, &said.Text) != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -14,7 +15,7 @@ func TestAnAgentChoosesSilenceWithAWord(t *testing.T) {
 	t.Parallel()
 	offer := func(tn *turn.Turn, answer any) string {
 		raw, _ := json.Marshal(answer)
-		reply, _ := turn.OfferSilence(t.Context(), tn, func(context.Context) (turn.Reply, error) { return turn.Reply{JSON: raw}, nil })
+		reply, _ := turn.OfferSilence(t.Context(), tn, func(context.Context) (runner.Reply, error) { return runner.Reply{JSON: raw}, nil })
 		return string(reply.JSON)
 	}
 	for text, want := range map[string]bool{

@@ -18,19 +18,20 @@ import (
 // station is one process that has a seat and reads its inbox, with the real log,
 // cursors, ledger and mail behind it; admission is the test's.
 type station struct {
-	t       *testing.T
-	handle  string
-	log     *seattest.Records
-	shell   *commands.Shell
-	cursors *commands.Cursors
-	inboxes *turn.Inboxes
-	tenure  commands.Tenure // that hold began
-	boxes   commands.Mailboxes
-	up      chan struct{} // closed once the seat is established
-	agent   *agent
-	worker  *turn.Worker
-	mail    turn.Mail
-	started *subprocess.Started // nil: its turns start no programs
+	t        *testing.T
+	handle   string
+	log      *seattest.Records
+	shell    *commands.Shell
+	cursors  *commands.Cursors
+	inboxes  *turn.Inboxes
+	tenure   commands.Tenure // that hold began
+	boxes    commands.Mailboxes
+	up       chan struct{} // closed once the seat is established
+	agent    *agent
+	worker   *turn.Worker
+	mail     turn.Mail
+	started  *subprocess.Started // nil: its turns start no programs
+	programs turn.KeptPrograms   // nil: they keep none
 
 	mu      sync.Mutex
 	shut    error    // of MayStart; guarded by mu
@@ -68,6 +69,9 @@ func stationOf(t *testing.T, store broker.Store, self events.Incarnation, handle
 // reads makes the station read its mail there.
 func (s *station) reads(mail turn.Mail) {
 	inboxes := turn.NewInboxes(s.worker, mail, s.started, s.log.Logger())
+	if s.programs != nil {
+		inboxes.Programs = s.programs
+	}
 	s.inboxes = inboxes
 	watching := make(chan struct{})
 	ctx, stop := context.WithCancel(context.WithoutCancel(s.t.Context()))

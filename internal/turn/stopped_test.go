@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/seat"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // TestF4StoppedByPerson proves that a person's stop ends the turn at its next call,
@@ -31,15 +31,15 @@ func TestF4StoppedByPerson(t *testing.T) {
 				f := fleetOf(t)
 				a := &agent{}
 				d := sit(t, f, a)
-				a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 					d.trip(c.fence)
 					_, err := calls.Call(ctx, "1", tool.NameSend, json.RawMessage(`{"to":"ops"}`))
-					if !errors.Is(err, turn.ErrFenced) || errors.Is(err, turn.ErrStoppedByPerson) != c.recorded {
+					if !errors.Is(err, runner.ErrFenced) || errors.Is(err, runner.ErrStoppedByPerson) != c.recorded {
 						t.Errorf("the call behind the fence: got %v", err)
 					}
 					d.trip(nil)
 					d.admit(errStale) // nothing is run again before it is looked at
-					return turn.Reply{}, err
+					return runner.Reply{}, err
 				})
 				send(t, f, "e1")
 				f.Advance(time.Minute)

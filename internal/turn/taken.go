@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 func (w *Worker) taken(handle, conversation string) bool {
@@ -39,7 +40,7 @@ func (x *Inboxes) StopTaken(ctx context.Context, handle, conversation string) (m
 		if !f.opening.Load() {
 			f.taken.Store(true)
 			f.halted.Store(true)
-			f.end(ErrStoppedByPerson)
+			f.end(runner.ErrStoppedByPerson)
 		}
 	}
 	return mail, len(found) > 0 && awaitFlights(ctx, found).State == FoundEnding
@@ -72,7 +73,7 @@ func (a *attempt) unrepeatable() bool { return a.agent.Acts && a.ran && !a.agent
 func (w *Worker) finishTaken(ctx context.Context, a *attempt) disposition {
 	a.err, a.final, a.next = job.ErrTaken, nil, ""
 	if r := a.turn.recording; r != nil {
-		r.restart = true // the agent must read what the person has written since
+		r.Restart = true // the agent must read what the person has written since
 	}
 	w.endRecord(ctx, a, outcome{Ending: EndMadeWay})
 	w.ended(EndMadeWay, a.turn)

@@ -16,6 +16,8 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
@@ -152,7 +154,7 @@ func (d helpDesk) want(turns string, kept ...string) {
 	}
 }
 
-func sendOn(ctx context.Context, calls turn.Calls) error {
+func sendOn(ctx context.Context, calls runner.Calls) error {
 	_, err := calls.Call(ctx, "1", tool.NameSend, json.RawMessage(`{"to":"ops","data":"x"}`))
 	return err
 }
@@ -188,9 +190,9 @@ func TestATakingStopsTheTurnOfItsConversation(t *testing.T) {
 			atHelpDesk(t, []string{"m"}, func(t *testing.T, d helpDesk) {
 				d.agent.acts, d.agent.again = c.acts, c.again
 				d.jobs.failures = map[string][]error{"m": c.failures}
-				d.agent.set(func(ctx context.Context, _ turn.Request, _ turn.Calls) (turn.Reply, error) {
+				d.agent.set(func(ctx context.Context, _ runner.Request, _ runner.Calls) (runner.Reply, error) {
 					<-ctx.Done()
-					return turn.Reply{}, context.Cause(ctx)
+					return runner.Reply{}, context.Cause(ctx)
 				})
 				d.open()
 				if mail, runs := d.inboxes.StopTaken(t.Context(), "dev", "elsewhere"); len(mail) > 0 || runs {
@@ -217,12 +219,12 @@ func TestATakingStopsTheTurnOfItsConversation(t *testing.T) {
 
 func TestATurnThatIsNotStoppedYetBeginsNoCallAndHasNoResult(t *testing.T) {
 	atHelpDesk(t, []string{"m"}, func(t *testing.T, d helpDesk) {
-		d.agent.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+		d.agent.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 			d.jobs.taken.Store(true)
-			if err := sendOn(ctx, calls); !errors.Is(err, turn.ErrFenced) {
+			if err := sendOn(ctx, calls); !errors.Is(err, runner.ErrFenced) {
 				t.Errorf("its call gives %v", err)
 			}
-			return turn.Reply{JSON: json.RawMessage(`"done"`)}, nil
+			return runner.Reply{JSON: json.RawMessage(`"done"`)}, nil
 		})
 		d.open()
 		d.want("m", "m stopped")
@@ -318,9 +320,9 @@ func TestAResumeThatCannotRunAgainIsNotDeferred(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			atHelpDesk(t, nil, func(t *testing.T, d helpDesk) {
 				d.agent.acts = true
-				d.agent.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+				d.agent.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 					d.jobs.taken.Store(true)
-					return turn.Reply{JSON: json.RawMessage(`"done"`)}, nil
+					return runner.Reply{JSON: json.RawMessage(`"done"`)}, nil
 				})
 				d.jobs.open = func(context.Context, func(string, json.RawMessage) (tool.Past, error)) error {
 					d.jobs.taken.Store(opened != nil)
@@ -341,12 +343,12 @@ func TestTheRecordOfATakenTurnIsFinal(t *testing.T) {
 		f, jobs := fleetOf(t), &takenJobs{}
 		leveltest.Raise(t, f.Conn)
 		d := sit(t, f, &agent{}, func(w *turn.Worker) {
-			w.Jobs, w.Records = jobs, &turn.Records{Writer: steps.NewWriter(f.Op, w.Log), Revision: func() (uint64, bool) { return 1, true }}
+			w.Jobs, w.Records = jobs, &turn.Records{PersonExchange: model.PersonExchange, Writer: steps.NewWriter(f.Op, w.Log), Revision: func() (uint64, bool) { return 1, true }}
 			go w.Records.Writer.Run(t.Context())
 		})
-		d.agent.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		d.agent.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 			jobs.taken.Store(true)
-			return turn.Reply{}, nil
+			return runner.Reply{}, nil
 		})
 		sayIn(t, f, "c", "m")
 		f.Advance(10 * time.Second)

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
 
@@ -26,11 +27,11 @@ type throttle struct {
 }
 
 // hit takes in a turn that met the limit.
-func (t *throttle) hit(limit *rateLimitError, began, now time.Time) {
-	until := limit.until
+func (t *throttle) hit(limit *runner.RateLimitError, began, now time.Time) {
+	until := limit.Until
 	if !began.Before(t.until) {
 		if !until.After(now) {
-			t.backoff = timing.Double(t.backoff, limit.backoff, maxLimitBackoff)
+			t.backoff = timing.Double(t.backoff, limit.Backoff, maxLimitBackoff)
 			until = now.Add(t.backoff)
 		}
 		if t.width > 1 { // else the limit had not ended, which says nothing about the width that it allows
@@ -55,9 +56,9 @@ func (t *throttle) passed(began time.Time, finished bool) {
 	}
 }
 
-func (t *throttle) wait(harmless bool) *WaitError {
+func (t *throttle) wait(harmless bool) *runner.WaitError {
 	why := "a rate or usage limit is reached, and mail waits until " + t.until.UTC().Format(time.RFC3339) + ": " + t.why
-	return &WaitError{Until: t.until, Why: why, Harmless: harmless, yields: true}
+	return &runner.WaitError{Until: t.until, Why: why, Harmless: harmless, Yields: true}
 }
 
 // rateLimits has the throttles of the seats that have not recovered from a rate limit yet.
@@ -68,7 +69,7 @@ type rateLimits struct {
 	seats map[string]*throttle
 }
 
-// ended takes in the error of a turn, and turns a *rateLimitError into the outcome that keeps the mail's attempt.
+// ended takes in the error of a turn, and turns a *RateLimitError into the outcome that keeps the mail's attempt.
 func (l *rateLimits) ended(seat string, epoch uint64, began time.Time, err error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -76,13 +77,13 @@ func (l *rateLimits) ended(seat string, epoch uint64, began time.Time, err error
 	if t != nil && t.epoch < epoch { // a release ends the wait
 		t.epoch, t.until = epoch, time.Time{}
 	}
-	if limit, hit := errors.AsType[*rateLimitError](err); hit {
+	if limit, hit := errors.AsType[*runner.RateLimitError](err); hit {
 		if t == nil {
 			t = &throttle{epoch: epoch, width: float64(l.concurrency(seat))}
 			l.seats[seat] = t
 		}
 		t.hit(limit, began, time.Now())
-		return t.wait(limit.idle)
+		return t.wait(limit.Idle)
 	}
 	if t != nil {
 		if t.passed(began, err == nil); t.backoff == 0 && t.width >= float64(l.concurrency(seat)) {

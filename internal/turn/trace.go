@@ -3,18 +3,17 @@ package turn
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/tracing"
 )
 
 // Trace makes each attempt a span that includes its approved call. agent names a seat's provider and model.
 func (w *Worker) Trace(tracer tracing.Tracer, agent func(handle string) (provider, model string)) {
-	w.trace = func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) {
+	w.trace = func(ctx context.Context, t *Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error) {
 		if tracer.Provider == nil && t.Baggage.TraceParent == "" && tracing.TraceParent(ctx) == "" {
 			return next(ctx)
 		}
@@ -25,7 +24,7 @@ func (w *Worker) Trace(tracer tracing.Tracer, agent func(handle string) (provide
 		defer func() { span.End(failure) }()
 		t.Baggage.TraceParent = tracing.TraceParent(ctx)
 		reply, err := next(ctx)
-		failure = errorType(err)
+		failure = runner.ErrorType(err)
 		if t.Usage.Input+t.Usage.Output > 0 {
 			span.SetUsage(t.Usage.Input, t.Usage.Cached, t.Usage.Output)
 		}
@@ -64,45 +63,7 @@ func (w *Worker) recordedTrace(ctx context.Context) string {
 	return tracing.SampledID(ctx)
 }
 
-// errorType classifies an error for a span, which must not hold its text.
-func errorType(err error) string {
-	later, isLater := errors.AsType[*llm.LaterError](err)
-	switch {
-	case err == nil:
-		return ""
-	case errors.Is(err, ErrStoppedByPerson):
-		return "stopped"
-	case errors.Is(err, ErrFenced):
-		return "fenced"
-	case errors.As(err, new(*WaitError)), isLater && later.Limited:
-		return "limited"
-	case errors.As(err, new(*TimeoutError)), errors.Is(err, context.DeadlineExceeded):
-		return "timeout"
-	case errors.Is(err, context.Canceled):
-		return "canceled"
-	case errors.Is(err, llm.ErrContextLength):
-		return "context_length"
-	case isLater:
-		return "unavailable"
-	}
-	return "failed"
-}
-
-// tracedAnswer asks the model in a span.
-func tracedAnswer(ctx context.Context, chat *llm.Chat, said []llm.ChatMessage, functions []llm.Function) (llm.ChatMessage, error) {
-	ctx, span := tracing.StartChat(ctx, chat.Model, chat.URL)
-	if chat.API == llm.Anthropic {
-		span.SetProvider("anthropic")
-	}
-	answer, err := chat.Answer(ctx, said, functions)
-	if used := answer.Usage; used != nil && used.Reported {
-		span.SetUsage(used.Input, used.Cached, used.Output)
-	}
-	span.End(errorType(err))
-	return answer, err
-}
-
-// callErrorType is errorType for a tool call. One that panicked has no outcome.
+// callErrorType is ErrorType for a tool call. One that panicked has no outcome.
 func callErrorType(outcome events.CallOutcome) string {
 	if outcome == events.CallMade {
 		return ""

@@ -11,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/tracing"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -23,20 +24,20 @@ func tracedWorker(tracer tracing.Tracer) *turn.Worker {
 
 func TestSpanParentsAndLinks(t *testing.T) {
 	const first, second = "00-11111111111111111111111111111111-1111111111111111-01", "00-22222222222222222222222222222222-2222222222222222-01"
-	mail := func(id, parent string) turn.TriggerEvent {
-		return turn.TriggerEvent{ID: id, Type: events.ExternalNotification, Baggage: events.Baggage{TraceParent: parent}}
+	mail := func(id, parent string) runner.TriggerEvent {
+		return runner.TriggerEvent{ID: id, Type: events.ExternalNotification, Baggage: events.Baggage{TraceParent: parent}}
 	}
 	for name, c := range map[string]struct {
-		batch         []turn.TriggerEvent
+		batch         []runner.TriggerEvent
 		parent, links string
 	}{
-		"batch":   {[]turn.TriggerEvent{mail("a", first), mail("b", "nonsense"), mail("c", second)}, first, second},
-		"webhook": {[]turn.TriggerEvent{mail("hook:github:1", first)}, "", first},
-		"invalid": {[]turn.TriggerEvent{mail("a", strings.ReplaceAll(first, "11", "00"))}, "", ""},
+		"batch":   {[]runner.TriggerEvent{mail("a", first), mail("b", "nonsense"), mail("c", second)}, first, second},
+		"webhook": {[]runner.TriggerEvent{mail("hook:github:1", first)}, "", first},
+		"invalid": {[]runner.TriggerEvent{mail("a", strings.ReplaceAll(first, "11", "00"))}, "", ""},
 	} {
 		run := func(tracer tracing.Tracer) (forwarded string) {
-			attempt := &turn.Turn{Request: turn.Request{Seat: "writer", Events: c.batch, Baggage: c.batch[0].Baggage}}
-			tracedWorker(tracer).Traced(t.Context(), attempt, func(context.Context) (turn.Reply, error) { return turn.Reply{}, errors.New("door code") })
+			attempt := &turn.Turn{Request: runner.Request{Seat: "writer", Events: c.batch, Baggage: c.batch[0].Baggage}}
+			tracedWorker(tracer).Traced(t.Context(), attempt, func(context.Context) (runner.Reply, error) { return runner.Reply{}, errors.New("door code") })
 			return attempt.Baggage.TraceParent
 		}
 		if got := run(tracing.Tracer{}); got != c.parent {
@@ -63,7 +64,7 @@ func TestSpanParentsAndLinks(t *testing.T) {
 // tracingOfATurn returns all that tracing adds to a turn with one model request and one tool call.
 func tracingOfATurn(ctx context.Context, tracer tracing.Tracer) func() {
 	around, attempt := tracedWorker(tracer).Traced, &turn.Turn{}
-	work := func(ctx context.Context) (turn.Reply, error) {
+	work := func(ctx context.Context) (runner.Reply, error) {
 		chat := func(ctx context.Context, model string) (context.Context, tracing.Span) {
 			return tracing.StartChat(ctx, model, "http://127.0.0.1:1/v1")
 		}
@@ -72,7 +73,7 @@ func tracingOfATurn(ctx context.Context, tracer tracing.Tracer) func() {
 			tracing.TraceParent(ctx)
 			span.End("")
 		}
-		return turn.Reply{}, nil
+		return runner.Reply{}, nil
 	}
 	return func() { around(ctx, attempt, work) }
 }

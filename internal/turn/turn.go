@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/lib/watchdog"
@@ -23,14 +24,11 @@ import (
 const (
 	recordFor = 30 * time.Second // one write
 	// lastFor is the same once the inbox was told to end: all that is written after
-	// a turn together must take less than a detach waits (abandonFor), or a broker
+	// a turn together must take less than a detach waits (AbandonFor), or a broker
 	// that does not answer would look like a turn that does not end.
 	lastFor = 2 * time.Second
 	// electionFor outlasts the election of a leader (4 to 9 s).
 	electionFor = 12 * time.Second
-	// maxReply is what a completion keeps of a reply, in bytes: with its envelope
-	// it must fit the broker's payload, 1 MiB unless set otherwise.
-	maxReply = 768 << 10
 )
 
 // beating is the key of a step's watchdog.Beat in its context.
@@ -53,19 +51,6 @@ func outlast(ctx context.Context) (context.Context, context.CancelFunc) {
 	return writing, func() { stop(); cancel() }
 }
 
-// panicked is a turn that ended in a panic: a defect, which a re-run would meet
-// again (B1).
-type panicked struct {
-	value any
-	stack []byte
-}
-
-func (p *panicked) Error() string { return fmt.Sprintf("the turn panicked: %v", p.value) }
-
-// ErrStoppedByPerson ends a turn that a person stopped: its trigger is recorded
-// and settled, and no other turn gets it (F4).
-var ErrStoppedByPerson = errors.New("stopped by a person")
-
 // attempt is one attempt at a turn, from its admission to its settlement.
 type attempt struct {
 	box       *mailbox
@@ -80,14 +65,14 @@ type attempt struct {
 	log       *slog.Logger
 
 	// Set by work.
-	reply     Reply // the agent's own
+	reply     runner.Reply // the agent's own
 	err       error
-	wait      *WaitError      // in err
-	ran       bool            // the agent was started
-	reached   bool            // a call reached outside, or may have
-	calls     []tool.Past     // that reached outside
-	final     json.RawMessage // the reply of the completion; nil unless the turn is done
-	next      string          // see events.TurnCompleted
+	wait      *runner.WaitError // in err
+	ran       bool              // the agent was started
+	reached   bool              // a call reached outside, or may have
+	calls     []tool.Past       // that reached outside
+	final     json.RawMessage   // the reply of the completion; nil unless the turn is done
+	next      string            // see events.TurnCompleted
 	suspended bool
 	moved     bool // it was ended for a move
 
@@ -103,7 +88,7 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 	running, flight := a.box.gate.begin(ctx, a)
 	defer a.box.gate.land(flight)
 	if w.erased(a.todo[0].mail.Handle, flight.mail, flight.chains) { // since the mail was read; from now on an erasure finds the flight
-		flight.over(ErrStoppedByPerson)
+		flight.over(runner.ErrStoppedByPerson)
 		return w.finishErased(ctx, a)
 	}
 	w.blankErased(a.turn)
@@ -127,16 +112,16 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 
 // result sums up the attempt. cause is why the loop ended it, if it did.
 func (a *attempt) result(cause error) result {
-	_, panics := errors.AsType[*panicked](a.err)
+	_, panics := errors.AsType[*runner.PanicError](a.err)
 	acted := a.reached || a.agent.Acts && a.ran
 	if errors.As(a.err, &a.wait) { // calls are on record, so the next attempt does not repeat them
 		acted = a.agent.Acts && a.ran && !a.wait.Harmless
 	}
 	return result{
 		Obsolete: errors.Is(a.err, ErrJobEnded), Replied: a.final != nil, Suspended: a.suspended, Resumed: a.due != nil,
-		Stopped: errors.Is(a.err, ErrStoppedByPerson), Panicked: panics, Unsafe: acted && !a.agent.Again,
+		Stopped: errors.Is(a.err, runner.ErrStoppedByPerson), Panicked: panics, Unsafe: acted && !a.agent.Again,
 		Declined: a.declined(), TooLong: a.tooLong(), Reached: a.reached || len(a.turn.Before) > 0,
-		Preempted: errors.Is(cause, errMadeWay), Fenced: errors.Is(a.err, ErrFenced) || cause != nil,
+		Preempted: errors.Is(cause, errMadeWay), Fenced: errors.Is(a.err, runner.ErrFenced) || cause != nil,
 		Continues: a.continues(), Moved: a.moved && cause == nil,
 		Waits: a.wait != nil, Exhausted: a.wait != nil && a.wait.Limit > 0 && a.cuts+1 >= a.wait.Limit,
 	}
@@ -148,18 +133,18 @@ func (w *Worker) work(ctx context.Context, a *attempt) {
 		switch p := recover().(type) {
 		case nil:
 			return
-		case *panicked: // on another goroutine of the runner
+		case *runner.PanicError: // on another goroutine of the runner
 			a.err = p
 		default:
-			a.err = &panicked{p, debug.Stack()}
+			a.err = &runner.PanicError{Value: p, Stack: debug.Stack()}
 		}
 		a.final, a.next, a.suspended = nil, "", false
 	}()
-	var reply Reply
+	var reply runner.Reply
 	if w.trace == nil {
 		reply, a.err = w.prepareAndInvoke(ctx, a)
 	} else {
-		reply, a.err = w.trace(ctx, a.turn, func(ctx context.Context) (Reply, error) { return w.prepareAndInvoke(ctx, a) })
+		reply, a.err = w.trace(ctx, a.turn, func(ctx context.Context) (runner.Reply, error) { return w.prepareAndInvoke(ctx, a) })
 	}
 	a.final, a.turn.Did = reply.JSON, reply.Did
 	if a.suspended { // a fence or a stop before the job is stored creates none
@@ -171,9 +156,9 @@ func (w *Worker) work(ctx context.Context, a *attempt) {
 		return
 	}
 	switch lost := w.fence(a.turn); {
-	case errors.Is(context.Cause(ctx), ErrStoppedByPerson):
+	case errors.Is(context.Cause(ctx), runner.ErrStoppedByPerson):
 		a.err = stopped(lost, a.err)
-	case lost != nil && !errors.Is(lost, ErrStoppedByPerson) && a.ran: // its program ends with the lease, before the node notices
+	case lost != nil && !errors.Is(lost, runner.ErrStoppedByPerson) && a.ran: // its program ends with the lease, before the node notices
 		a.err = fmt.Errorf("%w: %w", lost, a.err)
 	case lost == nil:
 		a.moved = errors.Is(a.err, errMoved) || errors.Is(context.Cause(ctx), errMoved)
@@ -181,7 +166,7 @@ func (w *Worker) work(ctx context.Context, a *attempt) {
 }
 
 // prepareAndInvoke runs the agent inside the worker's wrappers, which see the prepared turn.
-func (w *Worker) prepareAndInvoke(ctx context.Context, a *attempt) (Reply, error) {
+func (w *Worker) prepareAndInvoke(ctx context.Context, a *attempt) (runner.Reply, error) {
 	err := w.prepare(ctx, a)
 	if err == nil {
 		err = w.checkTaken(a.turn)
@@ -189,15 +174,15 @@ func (w *Worker) prepareAndInvoke(ctx context.Context, a *attempt) (Reply, error
 
 	a.recordInput(w.recordedTrace(ctx))
 	if err != nil {
-		return Reply{}, err
+		return runner.Reply{}, err
 	}
 
 	expect(ctx, stepFor+longest(a.agent.Runner))
 	w.openDocuments(ctx, a.turn)
-	run := func(ctx context.Context) (Reply, error) { return w.invoke(ctx, a) }
+	run := func(ctx context.Context) (runner.Reply, error) { return w.invoke(ctx, a) }
 	for _, around := range slices.Backward(w.Around) {
 		next := run
-		run = func(ctx context.Context) (Reply, error) { return around(ctx, a.turn, next) }
+		run = func(ctx context.Context) (runner.Reply, error) { return around(ctx, a.turn, next) }
 	}
 	return run(ctx)
 }
@@ -249,23 +234,23 @@ func (w *Worker) callApproved(ctx context.Context, a *attempt, name string, args
 		return tool.Past{}, err
 	}
 
-	step := callStep(began, "", name, args, value, err)
+	step := runner.CallStep(began, "", name, args, value, err)
 	step.Approved, step.Rule = true, verdict.Rule
 	if a.jobs != nil {
 		step.Approval = a.jobs.Approval()
 	}
 	steps.From(ctx).Add(step)
-	past := tool.Past{Tool: name, Args: args, At: t.Began, Outcome: callOutcome(err), Value: value, Approved: true}
+	past := tool.Past{Tool: name, Args: args, At: t.Began, Outcome: runner.CallOutcome(err), Value: value, Approved: true}
 	if err != nil {
 		past.Why = err.Error()
 	}
-	if errors.Is(err, ErrFenced) {
+	if errors.Is(err, runner.ErrFenced) {
 		return past, err
 	}
 	return past, nil
 }
 
-func (w *Worker) callsOf(a *attempt, t *Turn, r Runner, before []tool.Past) (*fencedCalls, error) {
+func (w *Worker) callsOf(a *attempt, t *Turn, r runner.Runner, before []tool.Past) (*fencedCalls, error) {
 	caller := t.Caller()
 	tools, err := tool.NewKit(caller, t.Tools)
 	return &fencedCalls{
@@ -276,29 +261,29 @@ func (w *Worker) callsOf(a *attempt, t *Turn, r Runner, before []tool.Past) (*fe
 }
 
 // invoke runs the agent. If it asks a seat or for a job, the reply says so, whatever the agent does afterwards.
-func (w *Worker) invoke(ctx context.Context, a *attempt) (reply Reply, err error) {
+func (w *Worker) invoke(ctx context.Context, a *attempt) (reply runner.Reply, err error) {
 	t, req := a.turn, a.turn.Request
 	taken := w.resume(ctx, a)
 	req.Before = unstepped(t.Before, taken)
 	fenced, err := w.callsOf(a, t, a.agent.Runner, req.Before)
 	if err != nil {
-		return Reply{}, err
+		return runner.Reply{}, err
 	}
 	countCalls(fenced.tools, taken)
 	defer func() { a.reached, a.calls, t.Called = fenced.reached(), fenced.made(), fenced.tools.Called() }()
 	calls := &asking{fenced: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx), flight: t.flight}
 	if !calls.askedBefore(t.callsForAllMail()) {
 		if err := w.fence(t); err != nil { // the reads since prepare can outlast the lease
-			return Reply{}, err
+			return runner.Reply{}, err
 		}
 
 		a.ran = true // also if it panics
 		a.reply, err = a.agent.Runner.Run(ctx, req, calls)
-		a.ran = !errors.Is(err, errNotStarted)
+		a.ran = !errors.Is(err, runner.ErrNotStarted)
 	}
 	reply = a.reply
 	a.next, a.suspended = calls.end(t, &reply)
-	if errors.Is(err, errAsked) {
+	if errors.Is(err, runner.ErrAsked) {
 		err = nil
 	}
 	return reply, err
@@ -308,13 +293,13 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply Reply, err error
 func (w *Worker) fence(t *Turn) error {
 	err := w.Admission.Fence(t.Seat, t.Epoch)
 	if stopped := (interface{ StoppedByPerson() })(nil); errors.As(err, &stopped) {
-		return fmt.Errorf("%w: %w: %w", ErrFenced, ErrStoppedByPerson, err)
+		return fmt.Errorf("%w: %w: %w", runner.ErrFenced, runner.ErrStoppedByPerson, err)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrFenced, err)
+		return fmt.Errorf("%w: %w", runner.ErrFenced, err)
 	}
 	if t.flight != nil && t.flight.halted.Load() {
-		return fmt.Errorf("%w: %w", ErrFenced, ErrStoppedByPerson)
+		return fmt.Errorf("%w: %w", runner.ErrFenced, runner.ErrStoppedByPerson)
 	}
 	return nil
 }
@@ -323,10 +308,10 @@ func (w *Worker) fence(t *Turn) error {
 // successor is entitled to the work (F4, F5).
 func stopped(fence, err error) error {
 	switch {
-	case fence != nil && !errors.Is(fence, ErrStoppedByPerson):
+	case fence != nil && !errors.Is(fence, runner.ErrStoppedByPerson):
 		return fence
-	case errors.Is(err, ErrStoppedByPerson):
+	case errors.Is(err, runner.ErrStoppedByPerson):
 		return err
 	}
-	return fmt.Errorf("%w: %w", ErrStoppedByPerson, err)
+	return fmt.Errorf("%w: %w", runner.ErrStoppedByPerson, err)
 }

@@ -20,6 +20,9 @@ import (
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
+	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -39,7 +42,7 @@ type spender struct {
 }
 
 // spending runs a test in virtual time. mails wait for the seat, each in a conversation of its own.
-func spending(t *testing.T, role string, mails int, run func(*spender, context.Context, turn.Request, turn.Calls) error, test func(*testing.T, *spender)) {
+func spending(t *testing.T, role string, mails int, run func(*spender, context.Context, runner.Request, runner.Calls) error, test func(*testing.T, *spender)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s, a := &spender{f: fleetOf(t)}, &agent{}
@@ -52,14 +55,14 @@ func spending(t *testing.T, role string, mails int, run func(*spender, context.C
 		var running sync.WaitGroup
 		running.Go(func() { _ = m.Run(t.Context()) })
 		t.Cleanup(running.Wait)
-		a.set(func(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+		a.set(func(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 			if err := run(s, ctx, req, calls); err != nil {
-				return turn.Reply{}, err
+				return runner.Reply{}, err
 			}
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			s.done++
-			return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+			return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 		})
 		for i := range mails {
 			sayIn(t, s.f, fmt.Sprint("c", i), fmt.Sprint("m", i))
@@ -102,8 +105,8 @@ func (s *spender) after(d time.Duration) (widths []int, done int) {
 }
 
 // modelSteps is a model whose first turn takes one step, and the others so many.
-func modelSteps(n int) func(*spender, context.Context, turn.Request, turn.Calls) error {
-	return func(s *spender, ctx context.Context, req turn.Request, _ turn.Calls) error {
+func modelSteps(n int) func(*spender, context.Context, runner.Request, runner.Calls) error {
+	return func(s *spender, ctx context.Context, req runner.Request, _ runner.Calls) error {
 		for i := 0; i == 0 || i < n && req.Events[0].ID != "m0"; i++ {
 			if err := meter.From(ctx).Step(ctx); err != nil {
 				return err
@@ -148,7 +151,7 @@ func TestWideSeatNarrowsAtACapOfTokens(t *testing.T) {
 
 func TestWideSeatWithoutACostStaysNarrow(t *testing.T) {
 	t.Parallel()
-	silent := func(s *spender, ctx context.Context, _ turn.Request, _ turn.Calls) error {
+	silent := func(s *spender, ctx context.Context, _ runner.Request, _ runner.Calls) error {
 		err := meter.From(ctx).Step(ctx)
 		s.step(time.Second)
 		meter.From(ctx).Answered(&llm.TokenUsage{})
@@ -193,7 +196,7 @@ func TestOnlyMailThatIsCutAloneIsParked(t *testing.T) {
 
 func TestWideProgramNarrowsAtACap(t *testing.T) {
 	t.Parallel()
-	charges := func(s *spender, ctx context.Context, _ turn.Request, _ turn.Calls) (err error) {
+	charges := func(s *spender, ctx context.Context, _ runner.Request, _ runner.Calls) (err error) {
 		for i := 0; i < 3 && err == nil; i++ {
 			s.step(time.Second)
 			err = meter.From(ctx).Charge(ctx, budget.Report{Input: 10})
@@ -207,24 +210,20 @@ func TestWideProgramNarrowsAtACap(t *testing.T) {
 	})
 }
 
-type limitedEndpoint func(*http.Request) (*http.Response, error)
-
-func (f limitedEndpoint) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
-
 // TestWideSeatWidensAfterARateLimit: 99 turns meet a limit that lasts nine seconds, and one that began with them succeeds
 // later. The seat asks again after 1, 2 and 4 seconds, and then doubles its width.
 func TestWideSeatWidensAfterARateLimit(t *testing.T) {
 	t.Parallel()
 	var began time.Time
 	var first sync.Once
-	asks := func(s *spender, ctx context.Context, req turn.Request, calls turn.Calls) error {
+	asks := func(s *spender, ctx context.Context, req runner.Request, calls runner.Calls) error {
 		first.Do(func() { began = time.Now() })
 		if req.Events[0].ID == "m0" {
 			<-time.After(1500 * time.Millisecond)
 			return nil
 		}
 		chat := &llm.Chat{Endpoint: llm.Endpoint{URL: "http://127.0.0.1:1/v1/chat/completions", Model: "m"}}
-		chat.Client.Transport = limitedEndpoint(func(*http.Request) (*http.Response, error) {
+		chat.Client.Transport = runnertest.Endpoint(func(*http.Request) (*http.Response, error) {
 			status, body := http.StatusOK, `{"choices":[{"message":{"role":"assistant","content":"Done."},"finish_reason":"stop"}]}`
 			if time.Since(began) < 9*time.Second {
 				status, body = http.StatusTooManyRequests, `{"error":{"message":"slow down"}}`
@@ -232,7 +231,7 @@ func TestWideSeatWidensAfterARateLimit(t *testing.T) {
 			s.step(time.Second)
 			return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body))}, nil
 		})
-		_, err := turn.Model{Chat: chat, Task: "Help."}.Run(ctx, req, calls)
+		_, err := model.Model{Chat: chat, Task: "Help."}.Run(ctx, req, calls)
 		return err
 	}
 	spending(t, modelRole+"title: Dev", 100, asks, func(t *testing.T, s *spender) {
@@ -254,16 +253,16 @@ func TestWideSeatWidensAfterARateLimit(t *testing.T) {
 func TestReleaseEndsTheWaitOfAWideSeat(t *testing.T) {
 	t.Parallel()
 	var lifted atomic.Bool
-	asks := func(s *spender, ctx context.Context, req turn.Request, calls turn.Calls) error {
+	asks := func(s *spender, ctx context.Context, req runner.Request, calls runner.Calls) error {
 		if lifted.Load() {
 			s.step(time.Second)
 			return nil
 		}
 		chat := &llm.Chat{Endpoint: llm.Endpoint{URL: "http://127.0.0.1:1/v1/chat/completions", Model: "m"}}
-		chat.Client.Transport = limitedEndpoint(func(*http.Request) (*http.Response, error) {
+		chat.Client.Transport = runnertest.Endpoint(func(*http.Request) (*http.Response, error) {
 			return &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"3600"}}, Body: http.NoBody}, nil
 		})
-		_, err := turn.Model{Chat: chat, Task: "Help."}.Run(ctx, req, calls)
+		_, err := model.Model{Chat: chat, Task: "Help."}.Run(ctx, req, calls)
 		return err
 	}
 	spending(t, modelRole+"title: Dev", 15, asks, func(t *testing.T, s *spender) {
@@ -278,6 +277,28 @@ func TestReleaseEndsTheWaitOfAWideSeat(t *testing.T) {
 		s.seat.admit(nil)
 		if widths, done := s.after(6 * time.Second); done != 15 {
 			t.Errorf("%d turns are done, at widths of %v", done, widths)
+		}
+	})
+}
+
+func TestAShortRequestCountsTowardsTheCap(t *testing.T) {
+	t.Parallel()
+	var requests atomic.Int32
+	endpoint := runnertest.Endpoint(func(*http.Request) (*http.Response, error) {
+		if requests.Add(1) == 1 {
+			return runnertest.Response(http.StatusBadRequest, ""), nil
+		}
+		return runnertest.Response(http.StatusOK, `{"choices":[{"message":{"content":"OK"}}],"usage":{"prompt_tokens":19,"completion_tokens":1}}`), nil
+	})
+	run := func(_ *spender, ctx context.Context, req runner.Request, calls runner.Calls) error {
+		_, err := model.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}.Run(ctx, req, calls)
+		return err
+	}
+	spending(t, modelRole+"budget: {tokens: {day: 15}}", 0, run, func(t *testing.T, s *spender) {
+		s.after(time.Second)
+		s.writeAs(t, "", 0, 8000)
+		if _, done := s.after(time.Minute); done != 0 || requests.Load() != 2 {
+			t.Errorf("%d turns are done after %d requests", done, requests.Load())
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,13 +13,10 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
-	"github.com/seat-tenure/tenure/internal/turn/turnhooks"
 )
-
-// Budget is how many turns may start on one message before it is parked (D3).
-const Budget = 25
 
 // Admission says whether turns may start and go on; the seat host does. An error
 // of Fence with a method StoppedByPerson says that the seat is still held, and a
@@ -48,7 +46,7 @@ type Ledger interface {
 // Agent is who works on a seat.
 type Agent struct {
 	ID     string // agent id (G1)
-	Runner Runner
+	Runner runner.Runner
 	// Acts: any run of the agent may have reached outside, even without a call.
 	Acts bool
 	// Again: a turn that breaks after it acted is run again, and is told what was done. Else it is given up.
@@ -56,7 +54,7 @@ type Agent struct {
 	// LeaseTTL is the role's lease_ttl; 0 if it has none.
 	LeaseTTL time.Duration
 
-	noOpening bool // see turnhooks.Hooks.NoOpening
+	noOpening bool // see Hooks.NoOpening
 }
 
 // Agents finds the agent of a seat in the company, which every node has whole.
@@ -117,7 +115,7 @@ type Worker struct {
 	// Requesters says who asked for the work on mail.
 	Requesters Requesters
 	// Files reads the attachments of mail. If it is nil, agents are told that they are gone.
-	Files FileReader
+	Files runner.FileReader
 	// Records, if not nil, keeps the steps of turns.
 	Records *Records
 	// Erasures, if not nil, keeps the work of erased customers from running.
@@ -134,7 +132,7 @@ type Worker struct {
 	// Limits narrow the seats for which that is more than one.
 	Limits []Limit
 	// Around wraps each run of an agent, the first outermost. A wrapper may change the turn before it calls next.
-	Around []func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error)
+	Around []func(ctx context.Context, t *Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error)
 	// Deliver, if not nil, posts to the reply address of work that is over. Until it returns the zero time or fails
 	// for good, the mail stays open, its conversation waits, and Deliver is called again at retry.
 	Deliver func(ctx context.Context, d Delivery) (retry time.Time, failed error)
@@ -145,9 +143,9 @@ type Worker struct {
 	SinceTenure func(handle string, epoch uint64) time.Duration
 
 	// Hooks is what the node's modules add.
-	Hooks turnhooks.Hooks
+	Hooks Hooks
 
-	trace func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) // see Trace
+	trace func(ctx context.Context, t *Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error) // see Trace
 
 	readyForFree func(ctx context.Context, handle string) error // replaces Ready for an attempt that spends nothing; see Meter
 }
@@ -285,7 +283,7 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 		most, again, a.cuts = max(most, before.Attempts), again || before.Running, max(a.cuts, before.Cuts)
 		ran = ran || before.RanAt != 0
 	}
-	if most >= Budget { // it is alone: what failed so often runs singly
+	if most >= runner.MaxAttempts { // it is alone: what failed so often runs singly
 		return w.abandon(ctx, a, fmt.Sprintf("%d turns were started on it and none completed", most))
 	}
 	if err := w.Cursors.Attempt(ctx, m, seqsOf(a.todo), a.batch.seen...); err != nil {
@@ -296,17 +294,14 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 	}
 	a.turn = w.begin(m.Tenure, a.agent, a.todo, most+1)
 
-	a.turn.ranBefore = ran
-	a.turn.about = w.newAbout(a.agent.Runner)
+	a.turn.RanBefore = ran
+	a.turn.About = w.newAbout(a.agent.Runner)
 	return w.run(ctx, a)
 }
 
 // longest is how long a turn may take by the runner's own bounds.
-func longest(r Runner) time.Duration {
-	if r, bounded := r.(interface{ Longest() time.Duration }); bounded {
-		return r.Longest()
-	}
-	return 24 * time.Hour // without bounds of its own, it is hardly ever taken for stuck
+func longest(r runner.Runner) time.Duration {
+	return cmp.Or(r.Traits().Longest, 24*time.Hour) // without bounds of its own, it is hardly ever taken for stuck
 }
 
 // upTo are those of the sequences that do not lie behind last.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -25,9 +26,9 @@ func TestAttemptIsRecordedFirst(t *testing.T) {
 		f := fleetOf(t)
 		a := &agent{}
 		found := make(chan []events.OpenMail, 1)
-		a.set(func(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+		a.set(func(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
 			found <- cursor(t, f).Open
-			return turn.Reply{JSON: []byte(fmt.Sprint(req.Attempt))}, nil
+			return runner.Reply{JSON: []byte(fmt.Sprint(req.Attempt))}, nil
 		})
 		sit(t, f, a)
 		send(t, f, "e1")
@@ -77,11 +78,11 @@ func TestBudget(t *testing.T) {
 		f.Advance(8 * time.Hour)
 		send(t, f, "good")
 		f.Advance(time.Second)
-		if n := len(a.ids()); n != turn.Budget+1 {
-			t.Errorf("%d turns were started, want %d of the one and 1 of the other", n, turn.Budget)
+		if n := len(a.ids()); n != runner.MaxAttempts+1 {
+			t.Errorf("%d turns were started, want %d of the one and 1 of the other", n, runner.MaxAttempts)
 		}
 		p := parked(f)
-		if len(p) != 1 || p[0].EventID != "bad" || p[0].Attempts != turn.Budget || string(p[0].Data) != `{"n":1}` || !strings.Contains(p[0].Reason, "25 turns") {
+		if len(p) != 1 || p[0].EventID != "bad" || p[0].Attempts != runner.MaxAttempts || string(p[0].Data) != `{"n":1}` || !strings.Contains(p[0].Reason, "25 turns") {
 			t.Errorf("parked: %+v", p)
 		}
 		if got := skips(f); !slices.Equal(got, []string{"bad parked"}) {
@@ -182,48 +183,48 @@ func TestRecordedMailIsSkipped(t *testing.T) {
 // tried again if nothing reached outside, and recorded and settled if something may
 // have. After a panic it is always recorded, with the stack, and settled (B1, B2, B3).
 func TestBrokenTurns(t *testing.T) {
-	sendTo := func(ctx context.Context, calls turn.Calls, to string) error {
+	sendTo := func(ctx context.Context, calls runner.Calls, to string) error {
 		_, err := calls.Call(ctx, "1", tool.NameSend, json.RawMessage(`{"to":"`+to+`"}`))
 		return err
 	}
 	for name, c := range map[string]struct {
-		do       func(ctx context.Context, calls turn.Calls) error
+		do       func(ctx context.Context, calls runner.Calls) error
 		send     error  // what sending answers
 		skipped  string // "": it comes again
 		log      string
 		arrivals int // mail at ops
 	}{
-		"nothing reached": {func(context.Context, turn.Calls) error { return errors.New("no") }, nil, "", "turn_failed", 0},
-		"only looked": {func(ctx context.Context, calls turn.Calls) error {
+		"nothing reached": {func(context.Context, runner.Calls) error { return errors.New("no") }, nil, "", "turn_failed", 0},
+		"only looked": {func(ctx context.Context, calls runner.Calls) error {
 			_, _ = calls.Call(ctx, "1", tool.NameSeatStatus, json.RawMessage(`{"seat":"ops"}`))
 			return errors.New("no")
 		}, nil, "", "turn_failed", 0},
-		"refused call": {func(ctx context.Context, calls turn.Calls) error {
+		"refused call": {func(ctx context.Context, calls runner.Calls) error {
 			_ = sendTo(ctx, calls, "No Such")
 			return errors.New("no")
 		}, nil, "", "turn_failed", 0},
-		"sent": {func(ctx context.Context, calls turn.Calls) error {
+		"sent": {func(ctx context.Context, calls runner.Calls) error {
 			_ = sendTo(ctx, calls, "ops")
 			return errors.New("no")
 		}, nil, "e1 broke_after_acting", "turn_broke_after_acting", 1},
-		"may have sent": {func(ctx context.Context, calls turn.Calls) error {
+		"may have sent": {func(ctx context.Context, calls runner.Calls) error {
 			_ = sendTo(ctx, calls, "ops")
 			return errors.New("no")
 		}, events.ErrUnknown, "e1 broke_after_acting", "turn_broke_after_acting", 0},
-		"panicked":       {func(context.Context, turn.Calls) error { panic("boom") }, nil, "e1 panicked", "dispatch_panicked", 0},
-		"sent, panicked": {func(ctx context.Context, calls turn.Calls) error { _ = sendTo(ctx, calls, "ops"); panic("boom") }, nil, "e1 panicked", "dispatch_panicked", 1},
+		"panicked":       {func(context.Context, runner.Calls) error { panic("boom") }, nil, "e1 panicked", "dispatch_panicked", 0},
+		"sent, panicked": {func(ctx context.Context, calls runner.Calls) error { _ = sendTo(ctx, calls, "ops"); panic("boom") }, nil, "e1 panicked", "dispatch_panicked", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := fleetOf(t)
 				a := &agent{}
 				first := true
-				a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 					if first {
 						first = false
-						return turn.Reply{}, c.do(ctx, calls)
+						return runner.Reply{}, c.do(ctx, calls)
 					}
-					return turn.Reply{JSON: []byte(`{}`)}, nil
+					return runner.Reply{JSON: []byte(`{}`)}, nil
 				})
 				d := sit(t, f, a, func(w *turn.Worker) {
 					if c.send != nil {
@@ -267,10 +268,10 @@ func TestProgramEndedWithTheLease(t *testing.T) {
 		f := fleetOf(t)
 		a := &agent{}
 		d := sit(t, f, a)
-		a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
 			d.trip(errors.New("epoch 1 is over"))
 			d.admit(errStale)
-			return turn.Reply{}, errors.New("ended by signal 9")
+			return runner.Reply{}, errors.New("ended by signal 9")
 		})
 		send(t, f, "e1")
 		f.Advance(time.Minute)
@@ -290,7 +291,7 @@ func TestFencedMidTurn(t *testing.T) {
 				f := fleetOf(t)
 				a := &agent{}
 				d := sit(t, f, a)
-				a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 					if acted {
 						if _, err := calls.Call(ctx, "1", tool.NameSend, json.RawMessage(`{"to":"ops"}`)); err != nil {
 							t.Errorf("the first call: %v", err)
@@ -299,10 +300,10 @@ func TestFencedMidTurn(t *testing.T) {
 					d.trip(errors.New("epoch 1 is over"))
 					d.admit(errStale)
 					_, err := calls.Call(ctx, "2", tool.NameSend, json.RawMessage(`{"to":"ops"}`))
-					if !errors.Is(err, turn.ErrFenced) {
+					if !errors.Is(err, runner.ErrFenced) {
 						t.Errorf("the call behind the fence: got %v", err)
 					}
-					return turn.Reply{}, err
+					return runner.Reply{}, err
 				})
 				send(t, f, "e1")
 				f.Advance(time.Minute)
@@ -376,12 +377,12 @@ func TestCase15KilledAtEachPoint(t *testing.T) {
 				a := &agent{}
 				var d *desk
 				ready := make(chan struct{})
-				act := func(ctx context.Context, calls turn.Calls) {
+				act := func(ctx context.Context, calls runner.Calls) {
 					if _, err := calls.Call(ctx, "1", tool.NameSend, json.RawMessage(`{"to":"ops"}`)); err != nil {
 						t.Errorf("send: %v", err)
 					}
 				}
-				a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				a.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 					<-ready
 					if c.point != "before" {
 						act(ctx, calls)
@@ -389,7 +390,7 @@ func TestCase15KilledAtEachPoint(t *testing.T) {
 					if c.point != "ledger" {
 						d.conn.Faults.CutOff(true) // nothing reaches the log from here on
 					}
-					return turn.Reply{JSON: []byte(`{}`)}, nil
+					return runner.Reply{JSON: []byte(`{}`)}, nil
 				})
 				d = sit(t, f, a, func(w *turn.Worker) {
 					w.Ledger = lastWords{w.Ledger, func() { d.conn.Faults.CutOff(true) }}
@@ -399,9 +400,9 @@ func TestCase15KilledAtEachPoint(t *testing.T) {
 				f.Advance(100 * time.Millisecond)
 				d.kill()
 				again := &agent{}
-				again.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+				again.set(func(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
 					act(ctx, calls)
-					return turn.Reply{JSON: []byte(`{}`)}, nil
+					return runner.Reply{JSON: []byte(`{}`)}, nil
 				})
 				next := sit(t, f, again)
 				f.Advance(2 * time.Second)

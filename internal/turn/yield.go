@@ -16,15 +16,15 @@ import (
 // interrupt makes the seat or the attempt's conversation wait, as its WaitError asks.
 func (a *attempt) interrupt() {
 	b, wait := a.box, a.wait
-	if !wait.alone {
+	if !wait.Alone {
 		b.gate.waitFor(*wait)
 	} else if wait.Until.IsZero() {
 		wait.Until = time.Now().Add(aggregates.Backoff(a.cuts + 1))
 	}
-	if wait.alone {
+	if wait.Alone {
 		a.stalls(wait.Until)
 	}
-	if wait.alone || wait.yields {
+	if wait.Alone || wait.Yields {
 		b.yield(a.todo, wait.Until)
 	}
 }

@@ -36,7 +36,7 @@ const (
 		internal/lib/bodylimit internal/lib/charsets internal/lib/coalesce internal/lib/display internal/lib/durable
 		internal/lib/exitcode internal/lib/health internal/lib/hostlist internal/lib/maildomain internal/lib/reload
 		internal/lib/units internal/lib/visible internal/mail/attach internal/mail/flags internal/mail/preview
-		internal/node/metrics internal/turn/turnhooks`
+		internal/node/metrics`
 	needsClock paths = `internal/config/nodeconfig internal/config/rest internal/config/secret/... internal/config/statedir
 		internal/history/erase/eraser`
 )

@@ -5,6 +5,7 @@ import (
 	"go/types"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // kindFiles know the kinds of runner: they parse them, construct them, or warn of one program's habits.
@@ -15,10 +16,10 @@ var (
 	// kindField matches what tells a runner's kind when it is compared.
 	kindField  = regexp.MustCompile(`\.(Model\.Prompt|Agent\.Name|Exec\.Program|Traits\(\)\.(Name|Key))\)?$`)
 	echoField  = regexp.MustCompile(`\bRunner\.Echo$`)
-	runnerType = regexp.MustCompile(`^\*?(turn\.)?(Model|CLI|Exec|KeptExec|Echo)$`)
+	runnerType = regexp.MustCompile(`^\*?((runner|model|program)\.)?(Model|CLI|ACP|Exec|KeptExec|Service|Echo)$`)
 )
 
-// checkRunnerKinds: other code asks for a runner's traits or for an optional interface, so that a new kind needs no visit to it.
+// checkRunnerKinds: other code asks for a runner's traits, so that a new kind needs no visit to it.
 func checkRunnerKinds(whole tree) []string {
 	return eachFile(whole, func(file goFile) (violations []string) {
 		if file.test || kindFiles.has(file.path) {
@@ -26,7 +27,7 @@ func checkRunnerKinds(whole tree) []string {
 		}
 		isRunner := func(e ast.Expr) bool {
 			m := runnerType.FindStringSubmatch(types.ExprString(e))
-			return m != nil && (m[1] != "" || file.dir() == turnPackage)
+			return m != nil && (m[1] != "" || within(file.dir(), runnerPackage))
 		}
 		isField := func(e ast.Expr) bool { return e != nil && kindField.MatchString(types.ExprString(e)) }
 		ast.Inspect(file.ast, func(node ast.Node) bool {
@@ -44,10 +45,27 @@ func checkRunnerKinds(whole tree) []string {
 				checks = slices.ContainsFunc(node.List, isRunner)
 			}
 			if checks {
-				violations = append(violations, file.at(node)+": checks a runner's kind: ask RunnerSpec.Traits or an optional interface instead")
+				violations = append(violations, file.at(node)+": checks a runner's kind: ask RunnerSpec.Traits or Runner.Traits instead")
 			}
 			return true
 		})
+		return violations
+	})
+}
+
+// checkTurnKnowsNoRunner: a new kind of runner needs no change of the code that runs turns.
+func checkTurnKnowsNoRunner(whole tree) []string {
+	return eachFile(whole, func(file goFile) (violations []string) {
+		if file.test || !within(file.dir(), turnPackage) {
+			return nil
+		}
+
+		for importPath, spec := range file.imports() {
+			if strings.HasPrefix(importPath, module+"/"+runnerPackage+"/") {
+				violations = append(violations, file.at(spec)+": turn may import only the interface of runners: add a trait, or have the node pass in what you need")
+			}
+		}
+
 		return violations
 	})
 }

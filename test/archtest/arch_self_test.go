@@ -147,19 +147,30 @@ var violations = map[string]struct {
 	},
 	"runner kinds": {
 		broken: map[string]string{
-			"graph/a.go":           `package graph; var a = role.Runner.Echo`,
-			"graph/b.go":           `package graph; var b = role.Runner.Model.Prompt != ""`,
-			"graph/c.go":           `package graph; var c = "codex" == r.Agent.Name`,
-			"graph/d.go":           `package graph; var d = len(r.Exec.Program) > 0`,
-			"graph/e.go":           `package graph; var e = role.Runner.Traits().Name == "model"`,
-			"graph/f.go":           `package graph; func f() { switch role.Runner.Agent.Name {} }`,
-			"internal/memory/a.go": `package memory; func a() { switch r.(type) { case turn.CLI: } }`,
-			"internal/turn/a.go":   `package turn; var _, a = r.(*Model)`,
+			"graph/a.go":                       `package graph; var a = role.Runner.Echo`,
+			"graph/b.go":                       `package graph; var b = role.Runner.Model.Prompt != ""`,
+			"graph/c.go":                       `package graph; var c = "codex" == r.Agent.Name`,
+			"graph/d.go":                       `package graph; var d = len(r.Exec.Program) > 0`,
+			"graph/e.go":                       `package graph; var e = role.Runner.Traits().Name == "model"`,
+			"graph/f.go":                       `package graph; func f() { switch role.Runner.Agent.Name {} }`,
+			"internal/memory/a.go":             `package memory; func a() { switch r.(type) { case program.CLI: } }`,
+			"internal/agent/runner/model/a.go": `package model; var _, a = r.(*Model)`,
 		},
 		fine: map[string]string{
 			"internal/config/company/runner.go": `package company; var a = r.Model.Prompt != ""`,
 			"graph/a.go":                        `package graph; var a, b, c = role.Runner.Traits().Model, role.Runner.Model.Prompt, x.(Model)`,
-			"internal/turn/a.go":                `package turn; var _, a = r.(interface{ Rewords() bool })`,
+			"internal/turn/a.go":                `package turn; var _, a = r.Traits().UsesModel`,
+		},
+	},
+	"turn imports": {
+		broken: map[string]string{
+			"internal/turn/a.go": `package turn; import "~/internal/agent/runner/model"`,
+			"internal/turn/b.go": `package turn; import "~/internal/agent/runner/service"`,
+		},
+		fine: map[string]string{
+			"internal/turn/a.go":      `package turn; import "~/internal/agent/runner"`,
+			"internal/turn/a_test.go": `package turn_test; import "~/internal/agent/runner/program"`,
+			"internal/node/a.go":      `package node; import "~/internal/agent/runner/program"`,
 		},
 	},
 	"borrowing": {

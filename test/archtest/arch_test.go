@@ -40,6 +40,7 @@ var checks = map[string]func(tree) []string{
 	"patterns":     checkPatterns,
 	"borrowing":    checkBorrowing,
 	"runner kinds": checkRunnerKinds,
+	"turn imports": checkTurnKnowsNoRunner,
 	"third party":  checkThirdParty,
 	"pure imports": checkPureImports,
 	"goroutines":   checkGoStatements,
@@ -80,7 +81,7 @@ func TestRulesNameWhatExists(t *testing.T) {
 
 	lists := []paths{
 		core, beyondCore, pure, clockless, needsClock, commandLine, toolPrograms, withoutExample,
-		nodePackage, toolPackage, turnPackage, slackPackage, slackUsers, coreWiring, claimers, kindFiles,
+		nodePackage, toolPackage, turnPackage, runnerPackage, slackPackage, slackUsers, coreWiring, claimers, kindFiles,
 	}
 	lists = slices.AppendSeq(lists, maps.Keys(makers))
 	for pkg := range impureImports {

@@ -37,9 +37,10 @@ func within(name, dir string) bool { return name == dir || strings.HasPrefix(nam
 
 // The packages that several rules are about.
 const (
-	nodePackage = "internal/node"
-	toolPackage = "internal/agent/tool"
-	turnPackage = "internal/turn"
+	nodePackage   = "internal/node"
+	toolPackage   = "internal/agent/tool"
+	turnPackage   = "internal/turn"
+	runnerPackage = "internal/agent/runner"
 )
 
 // tree is what the rules look at. Paths are relative to the root of the module

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/test/sim"
 )
 
@@ -27,9 +27,11 @@ const shortest = 10 * time.Millisecond
 // moment in which it is done, fenced by the turn right before.
 type agent struct{ p *process }
 
-// Run implements turn.Runner: a few calls with pauses, some of which send mail on,
+func (agent) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner: a few calls with pauses, some of which send mail on,
 // unless the script has other plans for the turn.
-func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (a agent) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	if req.Events[0].Type == events.ReflectionDue {
 		return a.reflect(ctx, req, calls)
 	}
@@ -42,7 +44,7 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	began := d
 	began.Start, began.At = true, time.Now()
 	if a.p.dead.Load() {
-		return turn.Reply{}, errNobody
+		return runner.Reply{}, errNobody
 	}
 	a.p.w.judge.Did(began)
 	defer a.p.w.judge.Ended(began)
@@ -53,17 +55,17 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	draw := drawFor(a.p.w.script.Seed, req.Seat, d.Mails[0], req.Attempt)
 	learning := drawFor(a.p.w.script.Seed, "memory", req.Seat, d.Mails[0], req.Attempt)
 	if err := pass(ctx, shortest); err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 
 	if err := a.noteGuest(ctx, req, calls); err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 	if err := a.order(ctx, req, calls); err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 	if err := a.orderItems(ctx, req, calls); err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 	pause := 400 // a few turns take long: they are the ones that outlive their tenure
 	if draw.IntN(8) == 0 && !a.p.w.punctual(req.Seat) {
@@ -71,7 +73,7 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	}
 	for i := range 1 + draw.IntN(5) {
 		if err := pass(ctx, time.Duration(draw.IntN(pause))*time.Millisecond); err != nil {
-			return turn.Reply{}, err
+			return runner.Reply{}, err
 		}
 		a.p.gate.wait()
 		name, args := tool.NameSeatStatus, `{"seat":"`+req.Seat+`"}`
@@ -79,28 +81,28 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 			to := a.p.w.recipient(draw)
 			name, args = tool.NameSend, `{"to":"`+to+`","data":"sent on"}`
 		}
-		if err := a.call(ctx, calls, fmt.Sprint(i), name, args); errors.Is(err, turn.ErrFenced) {
-			return turn.Reply{}, err
+		if err := a.call(ctx, calls, fmt.Sprint(i), name, args); errors.Is(err, runner.ErrFenced) {
+			return runner.Reply{}, err
 		}
 		if err := a.plan(ctx, plan, req, calls); err != nil {
-			return turn.Reply{}, err
+			return runner.Reply{}, err
 		}
 		if err := a.learn(ctx, req, calls, learning, fmt.Sprint(i)); err != nil {
-			return turn.Reply{}, err
+			return runner.Reply{}, err
 		}
 		plan.how = ""
 	}
 	if err := a.maybeEscalate(ctx, req, calls); err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 	if err := a.maybeSuspend(ctx, req, calls); err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 	if err := a.maybeAsk(ctx, req, calls); err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 
-	return turn.Reply{JSON: fmt.Appendf(nil, `{"text":%q}`, a.answer(req))}, nil
+	return runner.Reply{JSON: fmt.Appendf(nil, `{"text":%q}`, a.answer(req))}, nil
 }
 
 // punctual reports whether a story expects something of the seat at a set time. Such a seat draws no long turns and no
@@ -110,7 +112,7 @@ func (w *world) punctual(seat string) bool {
 }
 
 // deed describes the turn to the judge.
-func (a agent) deed(req turn.Request) sim.Deed {
+func (a agent) deed(req runner.Request) sim.Deed {
 	d := sim.Deed{
 		Seat: req.Seat, Epoch: req.Epoch, Owner: a.p.Self, Conversation: req.Events[0].Conversation, Answers: questionAnswered(req.Events[0]),
 		Seqs: a.p.wire.turns.on(req), Rerun: a.p.log.heard.take(req.Seat, req.Epoch, req.Events[0].ID),
@@ -123,16 +125,16 @@ func (a agent) deed(req turn.Request) sim.Deed {
 
 // call does one call. What it sends is seen on the wire; a question counts as something
 // that the turn does, too.
-func (a agent) call(ctx context.Context, calls turn.Calls, id, name, args string) error {
+func (a agent) call(ctx context.Context, calls runner.Calls, id, name, args string) error {
 	_, err := calls.Call(ctx, id, name, json.RawMessage(args))
-	if d, is := ctx.Value(turnKey{}).(*deeds); is && name == tool.NameSeatStatus && !errors.Is(err, turn.ErrFenced) && !errcode.Is(err, errcode.BadArguments) {
+	if d, is := ctx.Value(turnKey{}).(*deeds); is && name == tool.NameSeatStatus && !errors.Is(err, runner.ErrFenced) && !errcode.Is(err, errcode.BadArguments) {
 		a.p.did(d.Deed)
 	}
 	return err
 }
 
 // plan lets the turn go wrong.
-func (a agent) plan(ctx context.Context, plan trouble, req turn.Request, calls turn.Calls) error {
+func (a agent) plan(ctx context.Context, plan trouble, req runner.Request, calls runner.Calls) error {
 	switch plan.how {
 	case "fail":
 		return errors.New("the program fails")

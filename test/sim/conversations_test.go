@@ -11,9 +11,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/test/sim"
 )
 
@@ -104,12 +104,12 @@ func (w *world) interrupt(seat string) {
 }
 
 // watchStop tells the judge when the turn is interrupted, and checks that a person's stop was meant for it.
-func (a agent) watchStop(ctx context.Context, d sim.Deed, mail ...turn.TriggerEvent) (done func() bool) {
+func (a agent) watchStop(ctx context.Context, d sim.Deed, mail ...runner.TriggerEvent) (done func() bool) {
 	w := a.p.w
 	return context.AfterFunc(ctx, func() {
 		w.judge.Interrupted(d)
 		_, asked := w.conversations.interrupted.Load(d.Seat + " " + d.Conversation)
-		if errors.Is(context.Cause(ctx), turn.ErrStoppedByPerson) && !asked && !w.has(sim.Pause, d.Seat) && !w.service.mayStop(d.Seat, mail) {
+		if errors.Is(context.Cause(ctx), runner.ErrStoppedByPerson) && !asked && !w.has(sim.Pause, d.Seat) && !w.service.mayStop(d.Seat, mail) {
 			w.fault("%v, and was stopped, although nobody had asked for that", d)
 		}
 	})
@@ -146,7 +146,7 @@ func (p *process) orderTool() tool.Tool {
 }
 
 // order makes the outside calls of a turn on a seat that is wide, or has a lease_ttl or customers: the same in each attempt, for every second mail.
-func (a agent) order(ctx context.Context, req turn.Request, calls turn.Calls) error {
+func (a agent) order(ctx context.Context, req runner.Request, calls runner.Calls) error {
 	name := "order"
 	if a.p.w.has(sim.Lease, req.Seat) {
 		name = serverToolName
@@ -158,7 +158,7 @@ func (a agent) order(ctx context.Context, req turn.Request, calls turn.Calls) er
 			continue
 		}
 		a.p.gate.wait()
-		if err := a.call(ctx, calls, "o", name, fmt.Sprintf(`{"mail":%q}`, e.ID)); errors.Is(err, turn.ErrFenced) {
+		if err := a.call(ctx, calls, "o", name, fmt.Sprintf(`{"mail":%q}`, e.ID)); errors.Is(err, runner.ErrFenced) {
 			return err
 		}
 	}
@@ -166,7 +166,7 @@ func (a agent) order(ctx context.Context, req turn.Request, calls turn.Calls) er
 }
 
 // linger keeps a wide seat's turn running after it has asked, so that the answer could overtake it.
-func (a agent) linger(ctx context.Context, req turn.Request) {
+func (a agent) linger(ctx context.Context, req runner.Request) {
 	if a.p.w.wide(req.Seat) {
 		_ = pass(ctx, time.Duration(drawFor(a.p.w.script.Seed, "linger", req.Events[0].ID).IntN(4000))*time.Millisecond)
 		a.p.gate.wait()
@@ -174,7 +174,7 @@ func (a agent) linger(ctx context.Context, req turn.Request) {
 }
 
 // questionAnswered returns the text of the question that the mail answers, or "".
-func questionAnswered(e turn.TriggerEvent) string {
+func questionAnswered(e runner.TriggerEvent) string {
 	var data struct{ Question string }
 	if e.Type != events.A2AMessage || json.Unmarshal(e.Data, &data) != nil {
 		return ""

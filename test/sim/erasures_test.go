@@ -18,9 +18,9 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/metrics"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/test/sim"
 )
 
@@ -56,12 +56,12 @@ func (w *world) erase(d desk, how string) {
 }
 
 // noteGuest keeps what a guest has written as a note, so that an erasure has more than her turns to find.
-func (a agent) noteGuest(ctx context.Context, req turn.Request, calls turn.Calls) error {
+func (a agent) noteGuest(ctx context.Context, req runner.Request, calls runner.Calls) error {
 	for _, e := range req.Events {
 		if e.Sender != (desk{req.Seat, e.Conversation}).guest() {
 			continue
 		}
-		if err := a.call(ctx, calls, "g", "remember", string(e.Data)); errors.Is(err, turn.ErrFenced) {
+		if err := a.call(ctx, calls, "g", "remember", string(e.Data)); errors.Is(err, runner.ErrFenced) {
 			return err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
@@ -23,7 +24,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -74,7 +74,7 @@ func (o *office) start(ids string) {
 			c.Mailbox.Tick, c.Mailbox.Grace, c.Retention.Tick, c.Retention.Tombstones, c.Embeddings.Tick = 10*time.Second, 30*time.Second, 10*time.Second, time.Second, 5*time.Second
 			g.Company = &roster.Document{Name: "company.yaml", Text: []byte(o.document), First: true}
 			g.OpenEstate = func(context.Context) (estate.Disk, error) { return disk, nil }
-			g.Runner = func(company.Role) turn.Runner { return o }
+			g.Runner = func(company.Role) runner.Runner { return o }
 			o.change(g)
 		})
 		o.nodes[id], o.disks[id], o.all = n, disk, append(o.all, n)
@@ -144,7 +144,7 @@ func (o *office) awaitEqualCopies(ids string) {
 
 // officeTurn is one turn of the scripted agent.
 type officeTurn struct {
-	turn.Request
+	runner.Request
 	call func(tool, args string) (json.RawMessage, error)
 	wait func(time.Duration) error
 }
@@ -158,16 +158,18 @@ func (t officeTurn) task(tool, args string) (*records.Task, error) {
 	return res.Task, err
 }
 
-func (o *office) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*office) Traits() runner.Traits { return runner.Traits{} }
+
+func (o *office) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	err := o.agent(officeTurn{
 		req,
 		func(tool, args string) (json.RawMessage, error) { return calls.Call(ctx, "1", tool, []byte(args)) },
 		func(d time.Duration) error { return pass(ctx, d) },
 	})
 	if err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
-	return turn.Reply{JSON: []byte(`"ok"`)}, nil
+	return runner.Reply{JSON: []byte(`"ok"`)}, nil
 }
 
 // faultyDisk is a copy's disk. It outlives its node.

@@ -9,10 +9,10 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // person is the company's human role.
@@ -32,7 +32,7 @@ func (w *world) jobKeys(seat string) string {
 
 // maybeSuspend ends some turns, resumes too, with a job. Before the upgrade that is refused. Once the faults
 // are over it starts no more, because each can delay a seat's backlog by the sandbox's timeout.
-func (a agent) maybeSuspend(ctx context.Context, req turn.Request, calls turn.Calls) (err error) {
+func (a agent) maybeSuspend(ctx context.Context, req runner.Request, calls runner.Calls) (err error) {
 	select {
 	case <-a.p.w.plans.over:
 		return nil
@@ -48,7 +48,7 @@ func (a agent) maybeSuspend(ctx context.Context, req turn.Request, calls turn.Ca
 	case 1:
 		err = a.call(ctx, calls, "j", tool.NameAsk, `{"to":"`+person+`","question":"Shall I?"}`)
 	}
-	if errors.Is(err, turn.ErrFenced) {
+	if errors.Is(err, runner.ErrFenced) {
 		return err
 	}
 	return nil

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/test/sim"
 )
 
@@ -31,10 +31,10 @@ func (w *world) leaseKeys(seat string) string {
 // the recorded steps and asks for its calls again, so only the node keeps them from being made twice.
 type model struct{ agent }
 
-func (model) Resumes() bool { return true }
+func (model) Traits() runner.Traits { return runner.Traits{Resumes: true} }
 
 // runner returns the agent of a role. Every second seat that ever has a lease_ttl runs a model.
-func (p *process) runner(role company.Role) turn.Runner {
+func (p *process) runner(role company.Role) runner.Runner {
 	if p.w.has(sim.Lease, role.Handle) && slices.Index(p.w.script.Seats, role.Handle)%2 == 0 {
 		return model{agent{p}}
 	}
@@ -68,7 +68,7 @@ func (p *process) serverTool() tool.Tool {
 		err := pass(ctx, takes)
 		if err != nil && !p.dead.Load() {
 			cancelled()
-			if errors.Is(err, turn.ErrFenced) && p.w.judge.Short(d) {
+			if errors.Is(err, runner.ErrFenced) && p.w.judge.Short(d) {
 				p.w.fault("%v, and that outside call was cut short: %v", d, err)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/projections/knowledge"
 	"github.com/seat-tenure/tenure/test/sim"
 )
@@ -21,7 +21,7 @@ const (
 )
 
 // knew tells the judge what the turn began with.
-func (a agent) knew(req turn.Request) {
+func (a agent) knew(req runner.Request) {
 	var opening knowledge.Opening
 	if err := json.Unmarshal(req.Memory(), &opening); err != nil || opening.LeftOut > 0 {
 		a.p.w.fault("a turn of %s began with %d rows left out, %v", req.Seat, opening.LeftOut, err)
@@ -38,7 +38,7 @@ func (a agent) knew(req turn.Request) {
 }
 
 // learn changes what the seat remembers, now and then, and tells the judge what was stored.
-func (a agent) learn(ctx context.Context, req turn.Request, calls turn.Calls, draw *rand.Rand, id string) error {
+func (a agent) learn(ctx context.Context, req runner.Request, calls runner.Calls, draw *rand.Rand, id string) error {
 	note, skill := fmt.Sprint("note ", draw.IntN(notes)), fmt.Sprint("skill ", draw.IntN(skills))
 	row, text := knowledge.NoteID(note), ""
 	var tool string
@@ -60,7 +60,7 @@ func (a agent) learn(ctx context.Context, req turn.Request, calls turn.Calls, dr
 	raw, _ := json.Marshal(args)
 	answer, err := calls.Call(ctx, "m"+id, tool, raw)
 	if err != nil {
-		if errors.Is(err, turn.ErrFenced) {
+		if errors.Is(err, runner.ErrFenced) {
 			return err
 		}
 		return nil // refused: there is no such row, or too much waits

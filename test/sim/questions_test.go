@@ -12,8 +12,8 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/test/sim"
 )
 
@@ -35,7 +35,7 @@ func (w *world) recipient(draw *rand.Rand) string {
 
 // maybeAsk ends some turns with a question to another seat. Turns on questions and answers ask too, so that
 // questions nest.
-func (a agent) maybeAsk(ctx context.Context, req turn.Request, calls turn.Calls) error {
+func (a agent) maybeAsk(ctx context.Context, req runner.Request, calls runner.Calls) error {
 	draw := drawFor(a.p.w.script.Seed, "ask", req.Seat, req.Events[0].ID, req.Attempt)
 	if draw.IntN(8) != 0 {
 		return nil
@@ -44,7 +44,7 @@ func (a agent) maybeAsk(ctx context.Context, req turn.Request, calls turn.Calls)
 	a.p.w.judge.Asks(ctx.Value(turnKey{}).(*deeds).Deed, text)
 	a.p.gate.wait()
 	err := a.call(ctx, calls, "q", tool.NameAsk, fmt.Sprintf(`{"to":%q,"question":%q}`, a.p.w.recipient(draw), text))
-	if errors.Is(err, turn.ErrFenced) {
+	if errors.Is(err, runner.ErrFenced) {
 		return err
 	}
 	a.linger(ctx, req)
@@ -52,10 +52,10 @@ func (a agent) maybeAsk(ctx context.Context, req turn.Request, calls turn.Calls)
 }
 
 // reflect is a reflection: it writes memory, often for long enough that mail interrupts it, and sometimes fails.
-func (a agent) reflect(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (a agent) reflect(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	a.p.gate.wait()
 	if a.p.dead.Load() {
-		return turn.Reply{}, errNobody
+		return runner.Reply{}, errNobody
 	}
 	began := sim.Deed{Seat: req.Seat, Epoch: req.Epoch, Owner: a.p.Self, Start: true, Reflection: true, At: time.Now()}
 	a.p.w.judge.Did(began)
@@ -65,17 +65,17 @@ func (a agent) reflect(ctx context.Context, req turn.Request, calls turn.Calls) 
 	draw := drawFor(a.p.w.script.Seed, "reflect", req.Seat, began.At.UnixNano())
 	for i := range 2 {
 		if err := pass(ctx, shortest+time.Duration(draw.IntN(10_000))*time.Millisecond); err != nil {
-			return turn.Reply{}, err
+			return runner.Reply{}, err
 		}
 		a.p.gate.wait()
 		if err := a.learn(ctx, req, calls, draw, fmt.Sprint(i)); err != nil {
-			return turn.Reply{}, err
+			return runner.Reply{}, err
 		}
 	}
 	if draw.IntN(10) == 0 {
-		return turn.Reply{}, errors.New("the reflection fails")
+		return runner.Reply{}, errors.New("the reflection fails")
 	}
-	return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+	return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 }
 
 // drop has an operator drop waiting mail.

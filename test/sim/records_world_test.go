@@ -20,13 +20,13 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const shopKey = "sk-shop-0123456789"
@@ -219,7 +219,7 @@ func (s *shopFleet) attemptsAt(id string) []steps.Attempt {
 
 // turnOf returns the turn that a request is about, and the messages after it.
 func turnOf(r modeltest.Request) (line struct {
-	Events []turn.TriggerEvent
+	Events []runner.TriggerEvent
 	Before []tool.Past
 	Memory json.RawMessage
 }, since []llm.ChatMessage,
@@ -230,7 +230,7 @@ func turnOf(r modeltest.Request) (line struct {
 		}
 		if context, words, ok := strings.Cut(m.Content, "\n\n"); ok && m.Role == llm.User {
 			data, _ := json.Marshal(map[string]string{"text": strings.TrimSpace(words)})
-			line.Events = []turn.TriggerEvent{{Data: data}}
+			line.Events = []runner.TriggerEvent{{Data: data}}
 			for _, call := range madeInChat.FindAllStringSubmatch(context, -1) {
 				line.Before = append(line.Before, tool.Past{Tool: call[1], Args: []byte(call[2]), Outcome: events.CallMade})
 			}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
@@ -28,7 +29,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/objectstore/objectstest"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const restoredCompany = `company: {name: Acme}
@@ -147,7 +147,7 @@ func (w *restoring) start() {
 			g.Config.Node.Roles = append(g.Config.Node.Roles, "data")
 			g.Company = &roster.Document{Name: "company.yaml", Text: []byte(restoredCompany + kept)}
 			g.Tools = []tool.Tool{w.shopTool("shop__order"), w.shopTool("shop__refund")}
-			g.Runner = func(company.Role) turn.Runner { return w }
+			g.Runner = func(company.Role) runner.Runner { return w }
 		}))
 	}
 	w.f.Until(func() bool { return len(w.nodes[0].Held())+len(w.nodes[1].Held()) == 2 })
@@ -181,8 +181,10 @@ func (w *restoring) shopTool(name string) tool.Tool {
 	})
 }
 
-// Run implements turn.Runner, as a program that reads nothing of earlier attempts and never insists on a call.
-func (w *restoring) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*restoring) Traits() runner.Traits { return runner.Traits{} }
+
+// Run implements runner.Runner, as a program that reads nothing of earlier attempts and never insists on a call.
+func (w *restoring) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	mail := req.Events
 	if req.Resume != nil {
 		mail = req.Resume.Events
@@ -191,10 +193,10 @@ func (w *restoring) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 	for _, m := range mail {
 		var e errand
 		if err := json.Unmarshal(m.Data, &e); err != nil {
-			return turn.Reply{}, err
+			return runner.Reply{}, err
 		}
 		if err := pass(ctx, time.Duration(drawFor(w.seed, e.Item).IntN(2500))*time.Millisecond); err != nil {
-			return turn.Reply{}, err
+			return runner.Reply{}, err
 		}
 
 		if e.Wants == wantsCredit && req.Resume != nil {
@@ -206,7 +208,7 @@ func (w *restoring) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 		_, _ = calls.Call(ctx, m.ID, name, json.RawMessage(args)) // the shop tells the judge what was made
 	}
 
-	return turn.Reply{JSON: json.RawMessage(`{}`)}, ctx.Err()
+	return runner.Reply{JSON: json.RawMessage(`{}`)}, ctx.Err()
 }
 
 func (w *restoring) callFor(e errand, resumed bool) (name, args string) {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // An outsideCall has reached the shop.
@@ -41,7 +41,7 @@ func (s *service) briefed(b brief)      { s.locked(func() { s.briefs = append(s.
 
 func isOrder(name string) bool { return name == "order" || name == serverToolName }
 
-func briefOfTurn(req turn.Request) brief {
+func briefOfTurn(req runner.Request) brief {
 	b := brief{desk: desk{req.Seat, req.Events[0].Conversation}, asked: time.Now(), told: time.Now()}
 	for _, e := range req.Events {
 		b.mail = append(b.mail, e.ID)

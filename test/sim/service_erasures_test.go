@@ -13,7 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 var (
@@ -156,10 +156,10 @@ func (s *service) replacedByApology(r *reply) bool {
 }
 
 // mayStop reports whether an erasure may stop a turn on that mail, which can also be a colleague's work for the customer.
-func (s *service) mayStop(seat string, mail []turn.TriggerEvent) bool {
+func (s *service) mayStop(seat string, mail []runner.TriggerEvent) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.ContainsFunc(mail, func(e turn.TriggerEvent) bool {
+	return slices.ContainsFunc(mail, func(e runner.TriggerEvent) bool {
 		d := desk{seat, e.Conversation}
 		ofGuest := &message{desk: d, sender: d.guest()} // a job in another's chain may keep her mail
 		m := cmp.Or(s.senders[e.Baggage.Chain], ofGuest)

@@ -16,12 +16,12 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (
@@ -33,7 +33,7 @@ const (
 // modelRequest is what the scripted model is asked.
 type modelRequest struct {
 	Seat    string
-	Events  []turn.TriggerEvent
+	Events  []runner.TriggerEvent
 	Before  []tool.Past
 	results []string // of its calls so far
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/slack"
-	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/test/sim"
 )
 
@@ -144,7 +144,7 @@ func (w *world) attend(j events.JobRecorded) {
 }
 
 // briefed tells the judge what a turn in a customer's conversation knows of earlier calls.
-func (a agent) briefed(req turn.Request) {
+func (a agent) briefed(req runner.Request) {
 	w := a.p.w
 	superseded := w.judge.Superseded(sim.Deed{Seat: req.Seat, Epoch: req.Epoch}) // it cannot know what its successor did
 	if b := briefOfTurn(req); slices.Contains(w.people.desks, b.desk) && !superseded {
@@ -153,7 +153,7 @@ func (a agent) briefed(req turn.Request) {
 }
 
 // answer returns the text of a turn's reply. One to a customer is unlike all others, and quotes her.
-func (a agent) answer(req turn.Request) string {
+func (a agent) answer(req runner.Request) string {
 	w := a.p.w
 	d := desk{req.Seat, req.Events[0].Conversation}
 	if !slices.Contains(w.people.desks, d) || req.Baggage.ReplyTo != d.address() {
@@ -169,14 +169,14 @@ func (a agent) answer(req turn.Request) string {
 }
 
 // orderItems makes several outside calls for a customer's mail, the same in each attempt, so that a taking falls among them.
-func (a agent) orderItems(ctx context.Context, req turn.Request, calls turn.Calls) error {
+func (a agent) orderItems(ctx context.Context, req runner.Request, calls runner.Calls) error {
 	for _, e := range req.Events {
 		if e.Type != events.TaskAssigned || !slices.Contains(a.p.w.people.desks, desk{req.Seat, e.Conversation}) {
 			continue
 		}
 		for item := range drawFor(a.p.w.script.Seed, "items", e.ID).IntN(6) {
 			a.p.gate.wait()
-			if err := a.call(ctx, calls, "i", "order", fmt.Sprintf(`{"mail":"%s#%d"}`, e.ID, item)); errors.Is(err, turn.ErrFenced) {
+			if err := a.call(ctx, calls, "i", "order", fmt.Sprintf(`{"mail":"%s#%d"}`, e.ID, item)); errors.Is(err, runner.ErrFenced) {
 				return err
 			}
 		}
@@ -185,14 +185,14 @@ func (a agent) orderItems(ctx context.Context, req turn.Request, calls turn.Call
 }
 
 // maybeEscalate hands some of the customers' conversations to the person, until the faults are over.
-func (a agent) maybeEscalate(ctx context.Context, req turn.Request, calls turn.Calls) error {
+func (a agent) maybeEscalate(ctx context.Context, req runner.Request, calls runner.Calls) error {
 	w, e := a.p.w, req.Events[0]
 	if !slices.Contains(w.people.desks, desk{req.Seat, e.Conversation}) || time.Since(w.began) >= w.script.For ||
 		drawFor(w.script.Seed, "escalate", e.ID, req.Attempt).IntN(8) != 0 {
 		return nil
 	}
 	a.p.gate.wait()
-	if err := a.call(ctx, calls, "e", "escalate", `{"reason":"She asks for a person."}`); errors.Is(err, turn.ErrFenced) {
+	if err := a.call(ctx, calls, "e", "escalate", `{"reason":"She asks for a person."}`); errors.Is(err, runner.ErrFenced) {
 		return err
 	}
 	return nil

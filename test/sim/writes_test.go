@@ -9,7 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/test/sim"
 )
 
@@ -126,7 +126,7 @@ func (w *writes) cursor(e events.CursorEvent, mailAt func(uint64) storedMail) {
 }
 
 // on returns the positions of a turn's mail, as far as attempts on it were written.
-func (w *writes) on(req turn.Request) (seqs []uint64) {
+func (w *writes) on(req runner.Request) (seqs []uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, e := range req.Events {
@@ -149,7 +149,7 @@ func TestAnAttemptIsSeenAfterARefundWithoutAnAnswer(t *testing.T) {
 		w.cursor(events.CursorAttempted{CursorBody: events.CursorBody{Handle: "dev", Mailbox: events.Inbox, CursorSnapshot: cursor}},
 			func(uint64) storedMail { return storedMail{Mail: events.Mail{ID: "m1"}} })
 	}
-	req := turn.Request{Seat: "dev", Epoch: 4, Events: []turn.TriggerEvent{{ID: "m1"}}}
+	req := runner.Request{Seat: "dev", Epoch: 4, Events: []runner.TriggerEvent{{ID: "m1"}}}
 
 	firstAttemptOf(3)
 	if got := w.on(req); len(got) > 0 {

@@ -15,9 +15,11 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
+	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const allowing = `
@@ -264,11 +266,7 @@ func TestUnservedTurnCountsOnlyIfItMayHaveBeenBilled(t *testing.T) {
 }
 
 // hanging is a provider that never answers, and the calls of a turn that makes none.
-type hanging struct{ turn.Calls }
-
-func (hanging) Fence() error { return nil }
-
-func (hanging) Suspended() bool { return false }
+type hanging struct{ runnertest.Calls }
 
 func (hanging) RoundTrip(r *http.Request) (*http.Response, error) {
 	<-r.Context().Done()
@@ -279,7 +277,7 @@ func TestSomeRetriesAtAProviderThatHangsCountForAllButTheirParty(t *testing.T) {
 	for attempts, left := range map[int]int{1: 9, 11: 9, 13: 7} {
 		synctest.Test(t, func(t *testing.T) {
 			r := startWith(t, allowing)
-			model := turn.Model{Chat: modeltest.New("", nil).Chat("m"), Timeout: 2 * time.Second}
+			model := model.Model{Chat: modeltest.New("", nil).Chat("m"), Timeout: 2 * time.Second}
 			model.Chat.Client.Transport = hanging{}
 
 			for n := range attempts {
@@ -288,7 +286,7 @@ func TestSomeRetriesAtAProviderThatHangsCountForAllButTheirParty(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				_, _ = model.Run(a.Into(t.Context()), turn.Request{Attempt: n + 1}, hanging{})
+				_, _ = model.Run(a.Into(t.Context()), runner.Request{Attempt: n + 1}, hanging{})
 				a.End(t.Context())
 			}
 

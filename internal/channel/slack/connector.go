@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -46,7 +47,7 @@ func NewConnector(api *WebAPI, current func() (company.Company, bool), log *slog
 
 // ShowThread gives a turn the thread that woke it, and shows there that the seat is working. If the turn replies, it
 // notes what else that answers (K2).
-func (c *Connector) ShowThread(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
+func (c *Connector) ShowThread(ctx context.Context, t *turn.Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error) {
 	at, ours := ParseAddress(t.Baggage.ReplyTo)
 	if !ours {
 		return next(ctx)

@@ -18,6 +18,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/slack"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
@@ -283,14 +284,14 @@ func TestSignOfWork(t *testing.T) {
 		}
 		work := func() (during bool) {
 			var attempt turn.Turn
-			attempt.Seat, attempt.Baggage.ReplyTo, attempt.Events = "a", d.thread.String(), []turn.TriggerEvent{{ID: d.thread.String()}}
+			attempt.Seat, attempt.Baggage.ReplyTo, attempt.Events = "a", d.thread.String(), []runner.TriggerEvent{{ID: d.thread.String()}}
 			began := time.Now()
-			connector.ShowThread(t.Context(), &attempt, func(context.Context) (turn.Reply, error) {
+			connector.ShowThread(t.Context(), &attempt, func(context.Context) (runner.Reply, error) {
 				if time.Since(began) > 0 {
 					t.Error("the turn waited for its sign")
 				}
 				during = shown()
-				return turn.Reply{}, errors.New("it fails")
+				return runner.Reply{}, errors.New("it fails")
 			})
 			return during
 		}

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel/slack"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -25,11 +26,11 @@ func TestUnderRulesAReplyAnswersOnlyItsRequester(t *testing.T) {
 			}
 			d.Inject("conversations.replies", "C1", slacktest.Respond(`{"ok":true,"messages":[{"ts":"1.1","user":"U1"},{"ts":"1.2","user":"U2"}]}`))
 			var attempt turn.Turn
-			attempt.Seat, attempt.Events = "a", []turn.TriggerEvent{{ID: "slack:C1:2.5"}}
+			attempt.Seat, attempt.Events = "a", []runner.TriggerEvent{{ID: "slack:C1:2.5"}}
 			attempt.Baggage.ReplyTo, attempt.Baggage.Requester.Sender = d.thread.String(), "slack:U1"
 			connector := slack.NewConnector(d.api, func() (company.Company, bool) { return c, true }, slog.New(slog.DiscardHandler))
-			_, err = connector.ShowThread(t.Context(), &attempt, func(context.Context) (turn.Reply, error) {
-				return turn.Reply{JSON: []byte(`{"text":"done"}`)}, nil
+			_, err = connector.ShowThread(t.Context(), &attempt, func(context.Context) (runner.Reply, error) {
+				return runner.Reply{JSON: []byte(`{"text":"done"}`)}, nil
 			})
 			if got := fmt.Sprint(attempt.AlsoAnswered); err != nil || got != want {
 				t.Errorf("with %q it also answers %s, %v; want %s", rules, got, err, want)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
@@ -23,7 +24,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 func TestMain(m *testing.M) { fleettest.Main(m) }
@@ -70,7 +70,9 @@ func (f *fleet) check(err error) {
 	}
 }
 
-func (f *fleet) Run(ctx context.Context, req turn.Request, calls turn.Calls) (_ turn.Reply, err error) {
+func (*fleet) Traits() runner.Traits { return runner.Traits{} }
+
+func (f *fleet) Run(ctx context.Context, req runner.Request, calls runner.Calls) (_ runner.Reply, err error) {
 	for _, e := range req.Events {
 		f.mu.Lock()
 		f.ran[e.ID] = string(e.Data)
@@ -88,7 +90,7 @@ func (f *fleet) Run(ctx context.Context, req turn.Request, calls turn.Calls) (_ 
 			_, err = calls.Call(ctx, e.ID, do.Call, do.With)
 		}
 	}
-	return turn.Reply{JSON: json.RawMessage(`{}`)}, err
+	return runner.Reply{JSON: json.RawMessage(`{}`)}, err
 }
 
 func (f *fleet) ranOn(id string) string {
@@ -99,7 +101,7 @@ func (f *fleet) ranOn(id string) string {
 
 func (f *fleet) start(id, doc string, changes ...func(*node.Given)) *nodetest.Node {
 	n := nodetest.Start(f.t.Context(), f.Fleet, id, func(_ *nodetest.Node, g *node.Given) {
-		g.Runner = func(company.Role) turn.Runner { return f }
+		g.Runner = func(company.Role) runner.Runner { return f }
 		g.Config.Node.Roles = append(g.Config.Node.Roles, "data")
 		if doc != "" {
 			g.Company = &roster.Document{Name: "company.yaml", Text: []byte(doc)}

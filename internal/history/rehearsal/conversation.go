@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
@@ -146,7 +147,7 @@ func (c *Conversation) mailOf(m Message) events.Mail {
 func turnOn(mail events.Mail, m Message) *turn.Turn {
 	t := &turn.Turn{Run: rand.Text(), Began: m.at()}
 	t.Epoch, t.WorkKey, t.Baggage = 1, turn.WorkKey([]string{mail.ID}), mail.Baggage
-	t.Events = []turn.TriggerEvent{{
+	t.Events = []runner.TriggerEvent{{
 		ID: mail.ID, Type: mail.Type, Time: mail.Time, Data: mail.Data, Conversation: mail.Conversation,
 		Sender: mail.Sender, SenderName: mail.SenderName, Baggage: mail.Baggage,
 	}}

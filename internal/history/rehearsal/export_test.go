@@ -2,8 +2,8 @@ package rehearsal
 
 import (
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (
@@ -25,7 +25,7 @@ var (
 	Shortened  = Report.shortened
 )
 
-func RecordedMail(a steps.Attempt) ([]turn.TriggerEvent, error) {
+func RecordedMail(a steps.Attempt) ([]runner.TriggerEvent, error) {
 	r, err := recordOf([]steps.Attempt{a})
 	return r.mail, err
 }

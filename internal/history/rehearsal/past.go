@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -258,7 +259,7 @@ func (b *rebuilder) resume(ctx context.Context, r record, sc scene, pauses int) 
 	if recallsOther(earlier.given, p.Steps) {
 		b.doubts.note(doubtMemory)
 	}
-	resume := &turn.Resume{Events: t.Events, Messages: p.Reply.Messages}
+	resume := &runner.Resume{Events: t.Events, Messages: p.Reply.Messages}
 	if t.Resume != nil {
 		resume.Events, resume.Results = t.Resume.Events, slices.Concat(t.Resume.Results, t.Events)
 	}

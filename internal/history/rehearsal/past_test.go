@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/history/rehearsal"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
@@ -20,12 +21,12 @@ import (
 )
 
 // saying returns mail in the conversation c, whose text is its id.
-func saying(id string) turn.TriggerEvent {
-	return turn.TriggerEvent{ID: id, Type: events.TaskAssigned, Conversation: "c", Sender: "kim", Data: fmt.Appendf(nil, `{"text":%q}`, id)}
+func saying(id string) runner.TriggerEvent {
+	return runner.TriggerEvent{ID: id, Type: events.TaskAssigned, Conversation: "c", Sender: "kim", Data: fmt.Appendf(nil, `{"text":%q}`, id)}
 }
 
-func resultOf(j job.Record) turn.TriggerEvent {
-	return turn.TriggerEvent{ID: job.FinishedID(j.ID()), Type: events.JobFinished, Conversation: "c", Data: []byte(`{}`)}
+func resultOf(j job.Record) runner.TriggerEvent {
+	return runner.TriggerEvent{ID: job.FinishedID(j.ID()), Type: events.JobFinished, Conversation: "c", Data: []byte(`{}`)}
 }
 
 func (h *holder) store(e events.Event) {
@@ -35,7 +36,7 @@ func (h *holder) store(e events.Event) {
 }
 
 // recorded stores only the record of a turn with these rounds, or with one answer. Its work key is returned.
-func (h *holder) recorded(mail turn.TriggerEvent, rounds ...events.TurnStep) string {
+func (h *holder) recorded(mail runner.TriggerEvent, rounds ...events.TurnStep) string {
 	<-time.After(time.Second)
 	if rounds == nil {
 		rounds = []events.TurnStep{{Kind: events.StepAnswer, Text: "Old."}}
@@ -53,9 +54,9 @@ func (h *holder) recorded(mail turn.TriggerEvent, rounds ...events.TurnStep) str
 }
 
 // ran is recorded for a turn that the seat also remembers.
-func (h *holder) ran(mail turn.TriggerEvent, rounds ...events.TurnStep) string {
+func (h *holder) ran(mail runner.TriggerEvent, rounds ...events.TurnStep) string {
 	key := h.recorded(mail, rounds...)
-	t := turn.Turn{Request: turn.Request{Seat: "support", Epoch: h.tenure.Epoch, WorkKey: key, Events: []turn.TriggerEvent{mail}}, Run: key, Began: time.Now()}
+	t := turn.Turn{Request: runner.Request{Seat: "support", Epoch: h.tenure.Epoch, WorkKey: key, Events: []runner.TriggerEvent{mail}}, Run: key, Began: time.Now()}
 	for _, s := range rounds {
 		if s.Tool != "" {
 			t.Called = append(t.Called, s.Tool)
@@ -97,7 +98,7 @@ func roundOf(name, args, output string) []events.TurnStep {
 }
 
 func TestAPastTurnKnowsNothingLater(t *testing.T) {
-	for name, keep := range map[string]func(*holder, turn.TriggerEvent, ...events.TurnStep) string{"remembered": (*holder).ran, "only recorded": (*holder).recorded} {
+	for name, keep := range map[string]func(*holder, runner.TriggerEvent, ...events.TurnStep) string{"remembered": (*holder).ran, "only recorded": (*holder).recorded} {
 		onHolder(t, func(h *holder) {
 			h.ran(saying("first"))
 			h.ran(saying("earlier"))
@@ -226,7 +227,7 @@ func TestARehearsalOutlastsAnElection(t *testing.T) {
 }
 
 func TestContinuedWorkIsRebuiltWithoutTheModel(t *testing.T) {
-	after := func(h *holder, pauses int, rounds ...events.TurnStep) turn.TriggerEvent {
+	after := func(h *holder, pauses int, rounds ...events.TurnStep) runner.TriggerEvent {
 		mail := saying("m")
 		for range pauses {
 			h.recorded(mail, rounds...)
@@ -234,32 +235,32 @@ func TestContinuedWorkIsRebuiltWithoutTheModel(t *testing.T) {
 		}
 		return mail
 	}
-	answerAfter := func(h *holder, others int) turn.TriggerEvent {
+	answerAfter := func(h *holder, others int) runner.TriggerEvent {
 		for i := range others + 1 {
 			h.ran(saying(fmt.Sprint(i)), roundOf(tool.NameAsk, `{"to":"store"}`, fmt.Sprintf(`{"id":"q%d"}`, i))...)
 		}
-		return turn.TriggerEvent{ID: events.OpenQuestion{ID: "q0"}.Answer("store", 0, nil, "").ID, Type: events.A2AMessage, Conversation: "c", Data: []byte(`{"question":"?"}`)}
+		return runner.TriggerEvent{ID: events.OpenQuestion{ID: "q0"}.Answer("store", 0, nil, "").ID, Type: events.A2AMessage, Conversation: "c", Data: []byte(`{"question":"?"}`)}
 	}
 	recall := roundOf("recall", `{"query":"x"}`, `"since forgotten"`)
 	for name, c := range map[string]struct {
-		mail  func(*holder) turn.TriggerEvent
+		mail  func(*holder) runner.TriggerEvent
 		doubt bool
 	}{
-		"one pause":       {func(h *holder) turn.TriggerEvent { return after(h, 1, recall...) }, false},
-		"too many pauses": {func(h *holder) turn.TriggerEvent { return after(h, rehearsal.MaxPauses+1, recall...) }, true},
-		"no whole round": {func(h *holder) turn.TriggerEvent {
+		"one pause":       {func(h *holder) runner.TriggerEvent { return after(h, 1, recall...) }, false},
+		"too many pauses": {func(h *holder) runner.TriggerEvent { return after(h, rehearsal.MaxPauses+1, recall...) }, true},
+		"no whole round": {func(h *holder) runner.TriggerEvent {
 			return after(h, 1, events.TurnStep{Kind: events.StepAnswer, Error: "down"})
 		}, true},
-		"a damaged round": {func(h *holder) turn.TriggerEvent {
+		"a damaged round": {func(h *holder) runner.TriggerEvent {
 			return after(h, 1, events.TurnStep{Kind: events.StepAnswer, Calls: 1, Message: []byte(`1`)}, recall[1])
 		}, true},
-		"its turn is gone": {func(h *holder) turn.TriggerEvent { return resultOf(h.asked("gone")) }, true},
-		"its job is gone":  {func(*holder) turn.TriggerEvent { return resultOf(job.Record{Key: events.RowKey("gone")}) }, true},
-		"a person took it": {func(h *holder) turn.TriggerEvent {
+		"its turn is gone": {func(h *holder) runner.TriggerEvent { return resultOf(h.asked("gone")) }, true},
+		"its job is gone":  {func(*holder) runner.TriggerEvent { return resultOf(job.Record{Key: events.RowKey("gone")}) }, true},
+		"a person took it": {func(h *holder) runner.TriggerEvent {
 			return resultOf(h.asked("gone", func(j *job.Record) { j.Kind, j.Taking = events.JobConversation, &events.JobTaking{} }))
 		}, false},
-		"a seat's answer":         {func(h *holder) turn.TriggerEvent { return answerAfter(h, 1) }, false},
-		"too many questions back": {func(h *holder) turn.TriggerEvent { return answerAfter(h, rehearsal.MaxAskersRead) }, true},
+		"a seat's answer":         {func(h *holder) runner.TriggerEvent { return answerAfter(h, 1) }, false},
+		"too many questions back": {func(h *holder) runner.TriggerEvent { return answerAfter(h, rehearsal.MaxAskersRead) }, true},
 	} {
 		onHolder(t, func(h *holder) {
 			mail := c.mail(h)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -21,7 +23,7 @@ import (
 type record struct {
 	steps.Attempt                 // the last
 	all           []steps.Attempt // oldest first
-	mail          []turn.TriggerEvent
+	mail          []runner.TriggerEvent
 	end           events.TurnStep
 }
 
@@ -65,7 +67,7 @@ func recordOf(attempts []steps.Attempt) (record, error) {
 		if s.Kind != events.StepMail {
 			continue
 		}
-		var e turn.TriggerEvent
+		var e runner.TriggerEvent
 		if json.Unmarshal(unescaped(s.Input), &e) != nil {
 			return r, errCut
 		}
@@ -141,7 +143,7 @@ func (r record) results() Results {
 
 // reachedTool is false for a call that the seat refused because it lacked the tool. A draft may have it.
 func reachedTool(call events.TurnStep) bool {
-	return call.Refusal == "" || !strings.HasPrefix(call.Error, turn.NoSuchTool)
+	return call.Refusal == "" || !strings.HasPrefix(call.Error, model.NoSuchTool)
 }
 
 // resultOf returns what a recorded call returned, so that the model reads the same.

@@ -16,6 +16,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -54,7 +56,7 @@ func shopRole(t *testing.T, oldNew ...string) (company.Company, company.Role) {
 // obedient returns a seat whose model calls the tool that a message names, and then says what that returned.
 func obedient(t *testing.T, oldNew ...string) (rehearsal.Seat, *modeltest.Server) {
 	c, role := shopRole(t, oldNew...)
-	model := modeltest.New(llm.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
+	server := modeltest.New(llm.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
 		if r.Last().Role == llm.Tool {
 			return modeltest.Answer{Text: "got " + r.Last().Content}
 		}
@@ -73,11 +75,11 @@ func obedient(t *testing.T, oldNew ...string) (rehearsal.Seat, *modeltest.Server
 		t.Fatal(err)
 	}
 	return rehearsal.Seat{
-		Company: c, Role: role, Tools: tools, Model: turn.Model{Models: provider.Of(model.Chat("m")), History: 500},
-		Brief: func(ctx context.Context, _ *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
+		Company: c, Role: role, Tools: tools, Model: model.Model{Models: provider.Of(server.Chat("m")), History: 500},
+		Brief: func(ctx context.Context, _ *turn.Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error) {
 			return next(ctx)
 		},
-	}, model
+	}, server
 }
 
 func TestOnlyToolsThatReadInDraftAndInForceAreCalled(t *testing.T) {
@@ -202,7 +204,7 @@ func TestCallsGetTheResultsOfTheRecordInOrder(t *testing.T) {
 	approved, denied, unknown := call("refund", `{}`, `"refunded"`), call("cancel", `{}`, ``), call("new", `{}`, ``)
 	approved.Approved = true
 	denied.Outcome, denied.Refusal, denied.Error = "refused", "DENIED", "no"
-	unknown.Outcome, unknown.Refusal, unknown.Error = "refused", "BAD_ARGUMENTS", turn.NoSuchTool+"new"
+	unknown.Outcome, unknown.Refusal, unknown.Error = "refused", "BAD_ARGUMENTS", model.NoSuchTool+"new"
 	refused := call("order", `{"a":"x"}`, ``)
 	refused.Outcome, refused.Refusal, refused.Error = "refused", "BAD_ARGUMENTS", "a is a number"
 	results := rehearsal.RecordedResults(attemptOf(approved, denied, unknown, refused, call("order", `{"a":1,"b":2}`, `"paid"`), call("order", `{"a":1,"b":2}`, `"refunded"`)))

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
@@ -108,7 +109,7 @@ func replyOf(reply json.RawMessage) string {
 	return text
 }
 
-func messageOf(mail []turn.TriggerEvent) string {
+func messageOf(mail []runner.TriggerEvent) string {
 	texts := make([]string, len(mail))
 	for i, e := range mail {
 		texts[i] = outcome.Words(e.Data, "question")

@@ -16,6 +16,8 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
@@ -28,10 +30,10 @@ import (
 type Seat struct {
 	Company company.Company
 	Role    company.Role
-	Model   turn.Model
+	Model   model.Model
 	Place   knowledge.Job
 	// Brief tells a turn the time and its readers, as on a node.
-	Brief func(ctx context.Context, t *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error)
+	Brief func(ctx context.Context, t *turn.Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error)
 
 	// Tools describe those that are not built in. They are never called.
 	Tools []tool.Tool
@@ -63,8 +65,8 @@ type scene struct {
 	jobs      *jobhost.Rehearsal // with what it knows of the past; play adds the rest
 	results   Results
 	documents turn.DocumentsFunc
-	files     turn.FileReader
-	given     []events.TurnStep // see turn.Rehearsal
+	files     runner.FileReader
+	given     []events.TurnStep // see model.Model.Given
 }
 
 // played is what came of a scene.
@@ -87,9 +89,14 @@ func (s Seat) play(ctx context.Context, sc scene) played {
 	for _, t := range sc.memory.Tools() {
 		ofMemory = append(ofMemory, t.Name)
 	}
+	var agent runner.Runner = s.Model
+	if sc.given != nil {
+		agent = s.Model.Given(sc.given, ofMemory)
+	}
+
 	done := turn.Rehearsal{
-		Model: s.Model, Tools: stand.tools(sc.memory), Memory: sc.memory, Jobs: sc.jobs, History: sc.history,
-		Documents: sc.documents, Files: sc.files, Around: s.Brief, Fence: fence, Given: sc.given, Repeated: ofMemory,
+		Runner: agent, Tools: stand.tools(sc.memory), Memory: sc.memory, Jobs: sc.jobs, History: sc.history,
+		Documents: sc.documents, Files: sc.files, Around: s.Brief, Fence: fence,
 	}.Run(ctx, sc.turn)
 	report := reportOf(done, stand.fate)
 	report.Message = messageOf(sc.turn.Events)

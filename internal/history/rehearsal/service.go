@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -37,7 +38,7 @@ type Deps struct {
 	Store    broker.Store
 	Meter    *meter.Meter
 	Erasures turn.Erasures
-	Files    turn.FileReader
+	Files    runner.FileReader
 	Passages func(ctx context.Context, role company.Role, mail []json.RawMessage) (json.RawMessage, error)
 
 	Servers func(handle string) []tool.Tool // the tools of a seat's servers
@@ -295,7 +296,7 @@ func finder(tools []tool.Tool) func(name string) (tool.Tool, bool) {
 func (d *Deps) answer(ctx context.Context, seat Seat, w Work) (Report, error) {
 	c := seat.Converse(Customer{User: w.User})
 	now := time.Now()
-	first := &turn.Turn{Request: turn.Request{Seat: seat.Role.Handle, Baggage: c.from.Baggage}}
+	first := &turn.Turn{Request: runner.Request{Seat: seat.Role.Handle, Baggage: c.from.Baggage}}
 	if _, err := d.rewind(ctx, c.memory, first, knowledge.When{Time: now}); err != nil {
 		return Report{}, err
 	}

@@ -19,6 +19,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -140,8 +142,8 @@ func (h *holder) start() {
 
 func (h *holder) seat(c company.Company, role company.Role) rehearsal.Seat {
 	return rehearsal.Seat{
-		Company: c, Role: role, Model: turn.Model{Models: provider.Of(h.model.Chat("m")), History: role.Runner.Model.HistoryTokens()},
-		Brief: func(ctx context.Context, _ *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
+		Company: c, Role: role, Model: model.Model{Models: provider.Of(h.model.Chat("m")), History: role.Runner.Model.HistoryTokens()},
+		Brief: func(ctx context.Context, _ *turn.Turn, next func(context.Context) (runner.Reply, error)) (runner.Reply, error) {
 			return next(ctx)
 		},
 	}
@@ -149,7 +151,7 @@ func (h *holder) seat(c company.Company, role company.Role) rehearsal.Seat {
 
 func (h *holder) holds(string, uint64) error {
 	if h.lost.Load() {
-		return turn.ErrFenced
+		return runner.ErrFenced
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/rest"
@@ -35,7 +36,7 @@ func (e *noResultError) Error() string {
 }
 
 // Unwrap makes the runner end the turn, instead of telling the model.
-func (*noResultError) Unwrap() error { return turn.ErrFenced }
+func (*noResultError) Unwrap() error { return runner.ErrFenced }
 
 // standIns makes the tools of one turn.
 //

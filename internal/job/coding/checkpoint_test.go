@@ -7,11 +7,11 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/job/coding"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // A holder that has just thawed still has its context and its old records. Until the handover, the version of the checkpoint
@@ -41,7 +41,7 @@ func TestOnlyTheHolderOfALaunchWritesItsCheckpoint(t *testing.T) {
 				d := &coding.Deps{Store: conn, Blobs: &blob.Store{Broker: conn}}
 				d.Repositories.Fence = func(_ string, epoch uint64) error {
 					if epoch != held {
-						return turn.ErrFenced
+						return runner.ErrFenced
 					}
 					return nil
 				}

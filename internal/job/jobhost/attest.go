@@ -8,10 +8,10 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/job/lostcalls"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // Times of an approved call whose attestation has failed.
@@ -34,7 +34,7 @@ func (a *attempt) Attest(ctx context.Context, run string, number int, name strin
 
 	e := events.CallAttested{
 		CallRef: a.callRef(run, number), WorkKey: a.attestedWork(key), Origins: a.work().Origins(key),
-		Tool: name, Revision: v.Revision, Version: a.turn.Version(),
+		Tool: name, Revision: v.Revision, Version: a.turn.About.Version(),
 	}
 	if v.Approved {
 		e.Approval = a.due.j.Approval()
@@ -110,8 +110,8 @@ func (a *attempt) refuse(ctx context.Context, call events.CallRef) error {
 // waitForLog turns an outage of the log into a wait, which costs the job no attempt.
 func waitForLog(err error) error {
 	passes := errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrUnknown) || errors.Is(err, events.ErrBusy)
-	if !passes || errors.Is(err, turn.ErrFenced) {
+	if !passes || errors.Is(err, runner.ErrFenced) {
 		return err
 	}
-	return &turn.WaitError{Until: time.Now().Add(attestAgain), Why: err.Error(), Harmless: true}
+	return &runner.WaitError{Until: time.Now().Add(attestAgain), Why: err.Error(), Harmless: true}
 }

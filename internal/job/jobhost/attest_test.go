@@ -11,8 +11,8 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/history/audit"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const archivedCompany = rigCompany + "archive: {keep: {send: [to, data]}}\n"
@@ -112,7 +112,7 @@ func (r *rig) revision() uint64 {
 func TestAnAttestationNamesTheJudgingRevision(t *testing.T) {
 	withArchive(t, func(r *rig) {
 		revised := make(chan struct{})
-		r.onTurn(func(context.Context, turn.Request, turn.Calls) error { <-revised; return nil })
+		r.onTurn(func(context.Context, runner.Request, runner.Calls) error { <-revised; return nil })
 		r.ask("welcome-anna", callPay)
 		r.apply(strings.Replace(archivedCompany, "approve: [send]", "", 1))
 		r.Advance(time.Second)

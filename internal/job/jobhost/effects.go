@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -106,7 +107,7 @@ func (s *seat) insist(ctx context.Context, key string, e job.Effect) {
 		if err == nil || errors.Is(err, errGivenUp) {
 			err = s.performed(ctx, j, e, err)
 		}
-		if err == nil || errors.Is(err, turn.ErrFenced) || !retry.Sleep(ctx, pauses.NextBackOff()) {
+		if err == nil || errors.Is(err, runner.ErrFenced) || !retry.Sleep(ctx, pauses.NextBackOff()) {
 			return
 		}
 		if first && !errors.Is(err, errOvertaken) {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // madeBy lists the jobs that mark a job as having made its call.
@@ -45,7 +45,7 @@ func TestErasureKeepsTheMarkOfASharedJobsCall(t *testing.T) {
 				s.open(r)
 				doc := strings.Replace(rigCompany, "    approve: [send]\n", "    approve: [shop__refund]\n%s", 1)
 				r.apply(fmt.Sprintf(doc, ""))
-				r.onTurn(func(ctx context.Context, req turn.Request, _ turn.Calls) error {
+				r.onTurn(func(ctx context.Context, req runner.Request, _ runner.Calls) error {
 					if c.slow && req.Resume != nil {
 						<-ctx.Done()
 					}

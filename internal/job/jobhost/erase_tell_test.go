@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
@@ -25,9 +26,9 @@ func (wholeConversation) HasMail(string, string) bool { return true }
 
 func TestOthersHearThatASharedJobIsErased(t *testing.T) {
 	from := func(senders ...string) events.JobData {
-		var kept turn.Resume
+		var kept runner.Resume
 		for _, sender := range senders {
-			kept.Events = append(kept.Events, turn.TriggerEvent{Sender: sender})
+			kept.Events = append(kept.Events, runner.TriggerEvent{Sender: sender})
 		}
 		return events.JobData{Bytes: asJSON(kept)}
 	}

@@ -13,11 +13,11 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/history/erase/finder"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 var erasureKey = finder.Key("a key")
@@ -103,7 +103,7 @@ func TestErasureRepeatsNoCallOfASharedTurn(t *testing.T) {
 				s := &shop{hangs: c.hangs}
 				s.open(r)
 				goOn := make(chan struct{})
-				r.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+				r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 					for _, e := range req.Events {
 						who := strings.TrimPrefix(e.Sender, "chat:")
 						_ = makeCall(ctx, calls, fmt.Sprintf(`remember {"text":"%s has ordered"}`, who))
@@ -155,7 +155,7 @@ func TestHisHistoryKeepsTheCallsOfAStoppedSharedTurn(t *testing.T) {
 		s := new(shop)
 		s.open(r)
 		r.apply(strings.Replace(rigCompany, "approve: [send]", "approve: []", 1))
-		r.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 			if len(req.Events) == 2 {
 				_ = makeCall(ctx, calls, callPay)
 				_ = makeCall(ctx, calls, `shop__order {"For":"zelda"}`)
@@ -198,7 +198,7 @@ func TestErasureFailsASharedTurnOfAnAgentThatActs(t *testing.T) {
 	for _, lanes := range []string{"1", "4"} {
 		withRig(t, 15*time.Second, func(r *rig) {
 			r.apply(strings.Replace(rigCompany, "{exec: [scripted]}", "{exec: [scripted], acts_outside: true}\n    concurrency: "+lanes, 1))
-			r.onTurn(func(ctx context.Context, _ turn.Request, _ turn.Calls) error { <-ctx.Done(); return ctx.Err() })
+			r.onTurn(func(ctx context.Context, _ runner.Request, _ runner.Calls) error { <-ctx.Done(); return ctx.Err() })
 			hers, his := r.writeAs("zelda", "c"), r.writeAs("boris", "c")
 			r.takeOver()
 			r.wantRan(hers, his)
@@ -303,7 +303,7 @@ func TestErasureAnswersTheOtherQuestionOfASharedJob(t *testing.T) {
 			const back = "  - {handle: back, runner: {exec: [scripted]}, supervisor: ada, approve: [send]%s}\n"
 			front := strings.Replace(rigCompany, "    approve: [send]\n", "", 1)
 			r.apply(front + fmt.Sprintf(back, ", placement: {node: nowhere}"))
-			r.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+			r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 				if req.Seat == "back" {
 					return makeCall(ctx, calls, callPay)
 				}
@@ -324,7 +324,7 @@ func TestErasureAnswersTheOtherQuestionOfASharedJob(t *testing.T) {
 			if c := r.completion(answers["boris"]); c.Outcome != events.OutcomeDone || !strings.Contains(string(c.Reply), "who was erased") {
 				t.Errorf("his answer ended with %+v", c)
 			}
-			if slices.ContainsFunc(r.requests(), func(req turn.Request) bool { return req.Events[0].ID == answers["zelda"] }) {
+			if slices.ContainsFunc(r.requests(), func(req runner.Request) bool { return req.Events[0].ID == answers["zelda"] }) {
 				t.Error("her question was answered")
 			}
 		})

@@ -11,8 +11,8 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const willAnswer = "A person will answer you here."
@@ -46,7 +46,7 @@ func TestEscalationThatNobodyAnswers(t *testing.T) {
 		r.chat(zelda, "anybody?")
 		r.Advance(4 * time.Minute)
 		r.wantChat("hello", willAnswer)
-		r.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 			if r.onTurn(nil); makeCall(ctx, calls, callEscalate) == nil {
 				r.t.Error("the agent escalated again at once")
 			}

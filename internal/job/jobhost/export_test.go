@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -40,7 +41,7 @@ func (h *Host) Restore(ctx context.Context, j job.Record) error {
 
 // SuspendAndResume returns the errors of a turn that asks for j, and of one that resumes from it.
 func (h *Host) SuspendAndResume(ctx context.Context, j job.Record) (suspending, resuming error) {
-	a := &attempt{seat: h.of(j.Handle), requested: &j, turn: &turn.Turn{Request: turn.Request{Seat: j.Handle, Events: []turn.TriggerEvent{{}}}}}
+	a := &attempt{seat: h.of(j.Handle), requested: &j, turn: &turn.Turn{Request: runner.Request{Seat: j.Handle, Events: []runner.TriggerEvent{{}}}}}
 	_, resuming = a.outcome(ctx, j)
 	return a.suspend(ctx, turn.TurnEnd{}), resuming
 }
@@ -52,7 +53,7 @@ func Reserver(d *Deps) func(key, resumed string, b events.Baggage) (full string,
 	s := &seat{Deps: d}
 
 	return func(key, resumed string, b events.Baggage) (string, func()) {
-		a := &attempt{seat: s, turn: &turn.Turn{Request: turn.Request{Baggage: b}}}
+		a := &attempt{seat: s, turn: &turn.Turn{Request: runner.Request{Baggage: b}}}
 		if resumed != "" {
 			a.due = &dueJob{j: job.Record{Key: resumed}}
 		}

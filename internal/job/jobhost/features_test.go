@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -90,7 +91,7 @@ func TestSeatThatLacksAToolSpendsNoApproval(t *testing.T) {
 func TestResumeRecallsByTheOriginalMail(t *testing.T) {
 	onOneNode(t, func(r *rig) {
 		var opening string
-		r.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 			if req.Resume != nil {
 				opening = string(req.Memory())
 			} else if req.Events[0].ID == "order" {

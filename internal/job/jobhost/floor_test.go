@@ -10,10 +10,10 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // beside runs fn until it ends or blocks.
@@ -160,7 +160,7 @@ func TestOnlyTheHolderIntervenes(t *testing.T) {
 		if _, err := h.Intervene(h.t.Context(), "dev", 7, job.Intervention{Verb: job.Take, Conversation: "c"}); !errcode.Is(err, errcode.HolderUnavailable) {
 			h.t.Errorf("at another epoch it gives %v", err)
 		}
-		h.refuses = turn.ErrFenced
+		h.refuses = runner.ErrFenced
 		if err := <-h.take(h.t.Context()); !errcode.Is(err, errcode.HolderUnavailable) {
 			h.t.Errorf("behind a newer holder's fence it gives %v", err)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -255,7 +256,7 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 		}
 		return j, changed, err
 	})
-	if errors.Is(err, turn.ErrFenced) || err != nil && h.of(handle) != s {
+	if errors.Is(err, runner.ErrFenced) || err != nil && h.of(handle) != s {
 		return 0, changingHands(handle)
 	}
 	return position, err

@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -125,7 +126,7 @@ func TestApproveAndDenyAtOnce(t *testing.T) {
 
 func TestMailAnswersTheOldestQuestion(t *testing.T) {
 	onOneNode(t, func(r *rig) {
-		r.onTurn(func(context.Context, turn.Request, turn.Calls) error { <-time.After(time.Second); return nil })
+		r.onTurn(func(context.Context, runner.Request, runner.Calls) error { <-time.After(time.Second); return nil })
 		r.ask("q1", callAsk)
 		r.say("early", "ada", "sent before the question")
 		r.wantRan("q1", "early")
@@ -186,8 +187,8 @@ func TestAnswerAfterKeepReseeds(t *testing.T) {
 	})
 }
 
-func onResume(do func(context.Context, turn.Calls) error) func(context.Context, turn.Request, turn.Calls) error {
-	return func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+func onResume(do func(context.Context, runner.Calls) error) func(context.Context, runner.Request, runner.Calls) error {
+	return func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 		if req.Resume == nil {
 			return nil
 		}
@@ -198,7 +199,7 @@ func onResume(do func(context.Context, turn.Calls) error) func(context.Context, 
 func TestFailingResumeGetsStuck(t *testing.T) {
 	withRig(t, 5*time.Minute, func(r *rig) {
 		r.takeOver()
-		r.onTurn(onResume(func(context.Context, turn.Calls) error { return errors.New("no model") }))
+		r.onTurn(onResume(func(context.Context, runner.Calls) error { return errors.New("no model") }))
 		approval, run := r.suspend("q1", callPay), r.suspend("q2", callSandbox)
 		r.must(r.decide(approval, job.Approve))
 		r.ask("m")
@@ -207,7 +208,7 @@ func TestFailingResumeGetsStuck(t *testing.T) {
 			r.t.Errorf("mail waited until the job was %+v", r.job(run))
 		}
 		r.reaches(run, events.JobStuck)
-		if j := r.reaches(approval, events.JobStuck); len(r.ran()) != 3+2*turn.Budget || !strings.Contains(j.Failure, "no model") {
+		if j := r.reaches(approval, events.JobStuck); len(r.ran()) != 3+2*runner.MaxAttempts || !strings.Contains(j.Failure, "no model") {
 			r.t.Errorf("stuck after %d turns, because %q", len(r.ran()), j.Failure)
 		}
 		r.onTurn(nil)
@@ -221,14 +222,14 @@ func TestFailingResumeGetsStuck(t *testing.T) {
 
 func TestResumeThatMustNotRepeat(t *testing.T) {
 	for name, c := range map[string]struct {
-		do  func(context.Context, turn.Calls) error
+		do  func(context.Context, runner.Calls) error
 		end events.JobEnd
 	}{
-		"broke": {func(ctx context.Context, c turn.Calls) error {
+		"broke": {func(ctx context.Context, c runner.Calls) error {
 			return errors.Join(makeCall(ctx, c, callPay), errors.New("broke"))
 		}, events.JobBroke},
-		"panicked": {func(context.Context, turn.Calls) error { panic("boom") }, events.JobBroke},
-		"stopped": {func(ctx context.Context, c turn.Calls) error {
+		"panicked": {func(context.Context, runner.Calls) error { panic("boom") }, events.JobBroke},
+		"stopped": {func(ctx context.Context, c runner.Calls) error {
 			_ = makeCall(ctx, c, callSandbox) // a stop before the write creates no job
 			<-ctx.Done()
 			return context.Cause(ctx)
@@ -261,7 +262,7 @@ func TestResumeThatMustNotRepeat(t *testing.T) {
 func TestLaunchBesideAnUnfinishedAttempt(t *testing.T) {
 	onOneNode(t, func(r *rig) {
 		id := r.sandboxAsks("q").ID()
-		r.onTurn(func(ctx context.Context, _ turn.Request, _ turn.Calls) error { <-ctx.Done(); return ctx.Err() })
+		r.onTurn(func(ctx context.Context, _ runner.Request, _ runner.Calls) error { <-ctx.Done(); return ctx.Err() })
 		r.ask("cut")
 		r.must(r.decide(id, job.Answer))
 		synctest.Wait()
@@ -349,7 +350,7 @@ func TestCallsThatCreateNoJob(t *testing.T) {
 				r.t.Errorf("%.40s: got %.200s", call, got)
 			}
 		}
-		r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error {
+		r.onTurn(func(ctx context.Context, _ runner.Request, calls runner.Calls) error {
 			var calling sync.WaitGroup
 			for range 4 {
 				calling.Go(func() { _ = makeCall(ctx, calls, callAsk) })
@@ -401,7 +402,7 @@ func TestResumeSeesOnlyItsScope(t *testing.T) {
 	withRig(t, 15*time.Second, func(r *rig) {
 		r.apply(rigCompany + "    memory: {scope: sender}\n")
 		r.takeOver()
-		r.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 			if req.Resume == nil {
 				return makeCall(ctx, calls, `remember {"text":"The door code is code-of-`+req.Events[0].ID+`"}`)
 			}

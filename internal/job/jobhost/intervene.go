@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
@@ -57,7 +58,7 @@ func (h *Host) Intervene(ctx context.Context, handle string, epoch uint64, in jo
 	})
 	select {
 	case r := <-done:
-		if errors.Is(r.err, turn.ErrFenced) || r.err != nil && h.of(handle) != s {
+		if errors.Is(r.err, runner.ErrFenced) || r.err != nil && h.of(handle) != s {
 			r.err = changingHands(handle)
 		}
 		return r.Intervened, r.err
@@ -89,7 +90,7 @@ func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uin
 		open = &fresh
 	}
 	if in.Verb == job.AskForPerson { // it counts as the jobs do that her turns ask for
-		room := &attempt{seat: s, turn: &turn.Turn{Request: turn.Request{Baggage: fresh.Baggage}}}
+		room := &attempt{seat: s, turn: &turn.Turn{Request: runner.Request{Baggage: fresh.Baggage}}}
 		defer room.Close(false, nil)
 		if full := room.reserve(fresh.Key); full != "" {
 			return 0, errcode.New(errcode.WrongState, "%s", full)

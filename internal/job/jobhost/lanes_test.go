@@ -12,8 +12,8 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 func (r *rig) setConcurrency(n int, more string) {
@@ -102,7 +102,7 @@ func TestAResumeWaitsForItsConversationOnly(t *testing.T) {
 // holdTurn keeps the turns on mail whose id has that suffix from ending.
 func (r *rig) holdTurn(suffix string) (release func()) {
 	released := make(chan struct{})
-	r.onTurn(func(ctx context.Context, req turn.Request, _ turn.Calls) error {
+	r.onTurn(func(ctx context.Context, req runner.Request, _ runner.Calls) error {
 		if strings.HasSuffix(req.Events[0].ID, suffix) {
 			select {
 			case <-released:
@@ -181,7 +181,7 @@ func TestTurnsAtOnceKeepTheLimitOfOpenJobs(t *testing.T) {
 		r.apply(shared + fmt.Sprintf("    concurrency: %d\n", job.MaxOpen+1))
 		r.Advance(r.TTL)
 		var refused atomic.Int64
-		r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error {
+		r.onTurn(func(ctx context.Context, _ runner.Request, calls runner.Calls) error {
 			if err := makeCall(ctx, calls, callAsk); err != nil && strings.Contains(err.Error(), "open jobs") {
 				refused.Add(1)
 			}

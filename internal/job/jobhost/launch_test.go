@@ -10,8 +10,8 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // revise applies the rig's company with one replacement, and lets the nodes read it.
@@ -62,7 +62,7 @@ func TestRemovedSandboxIsNotLaunched(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			onOneNode(t, func(r *rig) {
 				goOn := make(chan struct{})
-				r.onTurn(func(context.Context, turn.Request, turn.Calls) error { <-goOn; return nil })
+				r.onTurn(func(context.Context, runner.Request, runner.Calls) error { <-goOn; return nil })
 				r.ask("q", callSandbox)
 				if paused {
 					r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
@@ -119,7 +119,7 @@ func TestAnswerBeforeATakeoverResumesAtOnce(t *testing.T) {
 		r.must(r.decide(id, job.Answer))
 		r.wantRan("q")
 		resumed := make(chan time.Time, 1)
-		r.onTurn(func(context.Context, turn.Request, turn.Calls) error { resumed <- time.Now(); return nil })
+		r.onTurn(func(context.Context, runner.Request, runner.Calls) error { resumed <- time.Now(); return nil })
 		r.takeOver()
 		r.wantResume(id, "Monday")
 		taken, err := r.Conn.Stream(events.StreamMemories).Last(r.t.Context(), r.Subjects.MemoryTenure("dev"))
@@ -132,7 +132,7 @@ func TestAnswerBeforeATakeoverResumesAtOnce(t *testing.T) {
 
 func TestPanicOfAResumeIsLogged(t *testing.T) {
 	onOneNode(t, func(r *rig) {
-		r.onTurn(onResume(func(context.Context, turn.Calls) error { panic("boom") }))
+		r.onTurn(onResume(func(context.Context, runner.Calls) error { panic("boom") }))
 		id := r.suspend("q", callAsk)
 		r.must(r.decide(id, job.Answer))
 		r.reaches(id, events.JobEnded)

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/job/lostcalls"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // readLostFor bounds one try at reading a seat's lost calls.
@@ -54,7 +54,7 @@ func (a *attempt) readLost(ctx context.Context) (err error) {
 		a.lostKey, err = a.DigestKey(ctx)
 	}
 	if err != nil {
-		return &turn.WaitError{Until: time.Now().Add(attestAgain), Why: "read the calls that were made after the backup: " + err.Error(), Harmless: true}
+		return &runner.WaitError{Until: time.Now().Add(attestAgain), Why: "read the calls that were made after the backup: " + err.Error(), Harmless: true}
 	}
 
 	return nil

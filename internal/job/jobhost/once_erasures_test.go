@@ -10,10 +10,10 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // playErasures is a story of six customers in two conversations. Two of them are erased while turns that they share
@@ -108,7 +108,7 @@ func (s *story) wantMarked(conversation string) {
 
 // serve is the agent of playErasures. It orders for each mail, and takes its time. Some turns then ask for a refund,
 // which is the same for all of a conversation, so that a model joins the job of an earlier turn.
-func (s *story) serve(ctx context.Context, req turn.Request, calls turn.Calls) error {
+func (s *story) serve(ctx context.Context, req runner.Request, calls runner.Calls) error {
 	if req.Resume != nil {
 		return nil
 	}

@@ -16,9 +16,9 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // TestNoEffectHappensTwiceUnmarked plays seeded stories of crashes, failures that split batches, revisions of approve,
@@ -73,7 +73,7 @@ func (s *story) revise(guarded bool) {
 }
 
 // work is the agent. Two of its calls are the same for every mail.
-func (s *story) work(ctx context.Context, req turn.Request, calls turn.Calls) error {
+func (s *story) work(ctx context.Context, req runner.Request, calls runner.Calls) error {
 	if req.Resume != nil {
 		return nil
 	}

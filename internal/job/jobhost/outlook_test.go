@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -107,7 +108,7 @@ func TestOnlyTheHolderAnswersAboutRules(t *testing.T) {
 
 // begin opens a turn with one tool, and returns what checks its calls.
 func (h *bareHost) begin(t tool.Tool, who events.Requester) func(args string) rules.Verdict {
-	running := &turn.Turn{Request: turn.Request{Seat: "dev", Events: []turn.TriggerEvent{{ID: "a"}}, Tools: []tool.Tool{tool.OfServer(t, nil)}}}
+	running := &turn.Turn{Request: runner.Request{Seat: "dev", Events: []runner.TriggerEvent{{ID: "a"}}, Tools: []tool.Tool{tool.OfServer(t, nil)}}}
 	running.Baggage.Requester = who
 	attempt := h.Begin(running, nil)
 	if err := attempt.Open(h.t.Context(), nil); err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 var errChatDown = errors.New("the chat is down")
@@ -136,7 +136,7 @@ func TestATakingNamesTheCallsOfAnUndeliveredReply(t *testing.T) {
 		inOneChat(t, func(r *rig) {
 			r.apply(strings.Replace(chatCompany(), "approve: [send]", "approve: []", 1))
 			r.Advance(r.TTL)
-			r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error {
+			r.onTurn(func(ctx context.Context, _ runner.Request, calls runner.Calls) error {
 				return makeCall(ctx, calls, callPay)
 			})
 			fail(r)
@@ -409,7 +409,7 @@ func TestATakingNamesTheCallsOfSuspendedWork(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.apply(strings.Replace(chatCompany(), "approve: [send]", "approve: []", 1))
 		r.Advance(r.TTL)
-		r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error {
+		r.onTurn(func(ctx context.Context, _ runner.Request, calls runner.Calls) error {
 			return makeCall(ctx, calls, callPay)
 		})
 		r.chat(zelda, "help", callEscalate)

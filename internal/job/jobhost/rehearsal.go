@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -122,7 +123,7 @@ func (r *Rehearsal) Check(t tool.Tool, args json.RawMessage, approved bool) rule
 func (r *Rehearsal) Suspended() string { return r.a.Suspended() }
 
 // Left returns the jobs that the conversation's next turn would find, after a turn with that reply.
-func (r *Rehearsal) Left(reply turn.Reply) []*job.Record {
+func (r *Rehearsal) Left(reply runner.Reply) []*job.Record {
 	if r.a == nil || r.a.requested == nil || r.a.joins {
 		return r.Jobs
 	}

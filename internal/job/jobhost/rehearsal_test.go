@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -27,8 +28,8 @@ func rehearsalOf(t *testing.T, conversation string, jobs ...*job.Record) *jobhos
 	}
 	role, _ := c.Role("dev")
 	drop := func(context.Context, events.Mail) error { return nil }
-	next := &turn.Turn{Run: "run", Began: time.Now(), Rewords: true, Request: turn.Request{
-		Seat: "dev", Events: []turn.TriggerEvent{{ID: "m", Conversation: conversation}},
+	next := &turn.Turn{Run: "run", Began: time.Now(), Rewords: true, Request: runner.Request{
+		Seat: "dev", Events: []runner.TriggerEvent{{ID: "m", Conversation: conversation}},
 		Tools: []tool.Tool{tool.Send(drop), tool.Ask(drop), {Name: "shop__refund"}},
 	}}
 	return &jobhost.Rehearsal{Company: c, Role: role, Turn: next, Jobs: jobs, Total: func(string) events.TotalCounted { return events.TotalCounted{} }}
@@ -43,7 +44,7 @@ func rehearse(t *testing.T, r *jobhost.Rehearsal, call string) (answer string, l
 	kit, _ := tool.NewKit(r.Turn.Caller(), r.Turn.Tools)
 	name, args, _ := strings.Cut(call, " ")
 	value, err := kit.Call(t.Context(), name, json.RawMessage(args))
-	return fmt.Sprint(string(value), err), r.Left(turn.Reply{})
+	return fmt.Sprint(string(value), err), r.Left(runner.Reply{})
 }
 
 // rehearsedApproval returns a job of the conversation c that waits for a person.
@@ -92,7 +93,7 @@ func TestARehearsalRefusesAnUnmatchedRuleOnlyIfItHasAllTools(t *testing.T) {
 	for _, all := range []bool{false, true} {
 		r := rehearsalOf(t, "c")
 		r.AllTools, r.Turn.Tools = all, r.Turn.Tools[:2]
-		if left := r.Left(turn.Reply{}); left != nil {
+		if left := r.Left(runner.Reply{}); left != nil {
 			t.Errorf("before it is open it leaves %v", left)
 		}
 		if err := r.Open(t.Context(), nil); (err != nil) != all || r.Unmatched == nil {
@@ -132,7 +133,7 @@ func TestARehearsalMakesOnlyTheApprovedCallOfADecidedJob(t *testing.T) {
 		"approved":    {verb: job.Approve, decided: true, calls: 1, told: `"value":"sent"`},
 		"denied":      {verb: job.Deny, decided: true, told: `"outcome":"denied"`},
 		"a past turn": {verb: job.Approve},
-		"fenced":      {verb: job.Approve, decided: true, fails: turn.ErrFenced, calls: 1},
+		"fenced":      {verb: job.Approve, decided: true, fails: runner.ErrFenced, calls: 1},
 	} {
 		j, _, err := job.Decide(*rehearsedApproval(t), job.Decision{Verb: c.verb, By: "ada", Admin: true}, false, time.Now())
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -51,7 +52,7 @@ func (a *attempt) related() (found []*job.Record) {
 }
 
 // describe returns what the agent reads of those jobs that are open.
-func (a *attempt) describe(ctx context.Context, c company.Company, jobs []*job.Record) (shown []turn.OpenJob) {
+func (a *attempt) describe(ctx context.Context, c company.Company, jobs []*job.Record) (shown []runner.OpenJob) {
 	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *job.Record) bool { return !job.Open(*j) })
 	for _, j := range jobs[max(0, len(jobs)-maxOpenShown):] {
 		text := func(v events.JobData) string {
@@ -61,7 +62,7 @@ func (a *attempt) describe(ctx context.Context, c company.Company, jobs []*job.R
 			}
 			return events.Shorten(string(data), maxValueShown)
 		}
-		o := turn.OpenJob{
+		o := runner.OpenJob{
 			ID: j.ID(), Kind: j.Kind, State: j.State, To: approval.Decider(c, *j), Created: j.Created,
 			Tool: j.Tool, Question: text(job.LastExchange(*j).Question), Brief: text(j.Brief),
 		}
@@ -122,8 +123,8 @@ func (a *attempt) awaitsApproval(name string, raw json.RawMessage) bool {
 
 // joiners is what an agent that resumes is told of the later turns that repeated its request.
 type joiners struct {
-	Events []turn.TriggerEvent `json:"events"`
-	Calls  []tool.Past         `json:"calls,omitempty"`
+	Events []runner.TriggerEvent `json:"events"`
+	Calls  []tool.Past           `json:"calls,omitempty"`
 }
 
 var errJoinedTooLate = errors.New("the job that the turn repeated has just ended, or is being resumed")

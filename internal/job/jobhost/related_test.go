@@ -13,9 +13,9 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // request posts mail on which the agent makes a call, and returns the job on which its turn suspends, or "".
@@ -28,7 +28,7 @@ func (r *rig) request(m events.Mail, call string) string {
 	return reply.Job
 }
 
-func (r *rig) lastTurn() turn.Request { return r.requests()[len(r.requests())-1] }
+func (r *rig) lastTurn() runner.Request { return r.requests()[len(r.requests())-1] }
 
 func (r *rig) wantPayments(want int) {
 	r.t.Helper()
@@ -198,7 +198,7 @@ func TestRevisionReachesARunningTurn(t *testing.T) {
 		r.apply(unguarded)
 		r.Advance(r.TTL)
 		revised := make(chan struct{})
-		r.onTurn(func(context.Context, turn.Request, turn.Calls) error { <-revised; return nil })
+		r.onTurn(func(context.Context, runner.Request, runner.Calls) error { <-revised; return nil })
 		r.ask("q", callPay)
 		r.apply(rigCompany)
 		r.Advance(r.TTL)
@@ -281,7 +281,7 @@ func TestApprovedQuestionIsAnsweredToItsWork(t *testing.T) {
 		answer := sent[0].Answers().Owed[0].Answer("bank", 1, []byte(`"yes"`), "")
 		r.post(answer)
 		r.wantRan("m", "m+")
-		if resume := r.lastTurn().Resume; answer.ID != next || string(resume.State) != "[]" || !slices.ContainsFunc(resume.Events, func(e turn.TriggerEvent) bool { return e.ID == "m" }) {
+		if resume := r.lastTurn().Resume; answer.ID != next || string(resume.State) != "[]" || !slices.ContainsFunc(resume.Events, func(e runner.TriggerEvent) bool { return e.ID == "m" }) {
 			r.t.Errorf("the work goes on at %s, the answer is %s, and its turn resumes from %+v", next, answer.ID, resume)
 		}
 	})

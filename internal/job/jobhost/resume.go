@@ -12,6 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -66,7 +67,7 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	// Before the resume, which would spend an approval on a tool that is missing.
 	if err := unmatched(role, a.turn.Tools); err != nil { // a revision or a server has changed since the seat came up
 		a.Worker.GiveBack(a.handle())
-		return &turn.WaitError{Until: time.Now().Add(maxBackoff), Why: err.Error()}
+		return &runner.WaitError{Until: time.Now().Add(maxBackoff), Why: err.Error()}
 	}
 	if err := a.readLost(ctx); err != nil {
 		return err
@@ -152,7 +153,7 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 		return turn.ErrJobEnded
 	}
 	if err == nil && joined { // the turn would not know of that mail, nor answer who sent it
-		return &turn.WaitError{Why: "another turn has just joined " + a.due.ID(), Harmless: true}
+		return &runner.WaitError{Why: "another turn has just joined " + a.due.ID(), Harmless: true}
 	}
 	if err = cmp.Or(err, unread); err != nil {
 		return err
@@ -212,7 +213,7 @@ func (a *attempt) completeMail(ctx context.Context, j job.Record) {
 		if err == nil {
 			continue
 		}
-		if !errors.Is(ctx.Err(), context.Canceled) && !errors.Is(err, turn.ErrFenced) {
+		if !errors.Is(ctx.Err(), context.Canceled) && !errors.Is(err, runner.ErrFenced) {
 			a.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", err)
 		}
 		return

@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -30,7 +31,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // No node runs the seat bank, so its mailbox is a witness of what dev sends.
@@ -65,8 +65,8 @@ type rig struct {
 	tools []tool.Tool      // that new nodes have besides their own
 
 	mu    sync.Mutex
-	turns []turn.Request
-	hook  func(context.Context, turn.Request, turn.Calls) error // runs first in each turn
+	turns []runner.Request
+	hook  func(context.Context, runner.Request, runner.Calls) error // runs first in each turn
 }
 
 func withRig(t *testing.T, ttl time.Duration, test func(*rig)) {
@@ -145,7 +145,7 @@ func (r *rig) boot(around func(*rigNode, events.Write, func())) *rigNode {
 		n.Node, g.Store, g.Sandboxes = node, rigStore{g.Store, n}, n
 		g.Config.Node.Roles = append(g.Config.Node.Roles, "data")
 		g.Parts, g.Tools = r.parts, r.tools
-		g.Runner = func(company.Role) turn.Runner { return n }
+		g.Runner = func(company.Role) runner.Runner { return n }
 	})
 	r.nodes = append(r.nodes, n)
 	return n
@@ -167,7 +167,7 @@ func (r *rig) node() *rigNode { return r.nodes[len(r.nodes)-1] }
 
 func (n *rigNode) kill() { n.dead.Store(true); n.Kill() }
 
-func (n *rigNode) Rewords() bool { return n.r.model.Load() }
+func (n *rigNode) Traits() runner.Traits { return runner.Traits{UsesModel: n.r.model.Load()} }
 
 var errKilled = errors.New("the node is dead")
 
@@ -190,9 +190,9 @@ const sayDone = "done"
 
 // Run is the agent. Its mail, and then its state, lists the calls that are left. Without any it replies with the
 // data of its event.
-func (n *rigNode) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (n *rigNode) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	if n.dead.Load() {
-		return turn.Reply{}, errKilled
+		return runner.Reply{}, errKilled
 	}
 	n.r.mu.Lock()
 	n.r.turns = append(n.r.turns, req)
@@ -200,7 +200,7 @@ func (n *rigNode) Run(ctx context.Context, req turn.Request, calls turn.Calls) (
 	n.r.mu.Unlock()
 	if hook != nil {
 		if err := hook(ctx, req, calls); err != nil {
-			return turn.Reply{}, err
+			return runner.Reply{}, err
 		}
 	}
 	var plan []string
@@ -208,20 +208,20 @@ func (n *rigNode) Run(ctx context.Context, req turn.Request, calls turn.Calls) (
 		_ = json.Unmarshal(req.Resume.State, &plan)
 	}
 	if len(plan) == 0 {
-		return turn.Reply{JSON: req.Events[0].Data}, nil
+		return runner.Reply{JSON: req.Events[0].Data}, nil
 	}
 	if plan[0] == sayDone {
-		return turn.Reply{JSON: asJSON("Done.")}, nil
+		return runner.Reply{JSON: asJSON("Done.")}, nil
 	}
-	if err := makeCall(ctx, calls, plan[0]); errors.Is(err, turn.ErrFenced) {
-		return turn.Reply{}, err
+	if err := makeCall(ctx, calls, plan[0]); errors.Is(err, runner.ErrFenced) {
+		return runner.Reply{}, err
 	} else if err != nil && !strings.HasPrefix(err.Error(), "approval required: job-") {
-		return turn.Reply{JSON: asJSON(err.Error())}, nil
+		return runner.Reply{JSON: asJSON(err.Error())}, nil
 	}
-	return turn.Reply{JSON: asJSON(plan[1:])}, nil
+	return runner.Reply{JSON: asJSON(plan[1:])}, nil
 }
 
-func makeCall(ctx context.Context, calls turn.Calls, call string) error {
+func makeCall(ctx context.Context, calls runner.Calls, call string) error {
 	name, args, _ := strings.Cut(call, " ")
 	_, err := calls.Call(ctx, "1", name, json.RawMessage(args))
 	return err
@@ -249,13 +249,13 @@ func (s rigStream) Append(ctx context.Context, w events.Write) (seq uint64, err 
 	return seq, err
 }
 
-func (r *rig) onTurn(hook func(context.Context, turn.Request, turn.Calls) error) {
+func (r *rig) onTurn(hook func(context.Context, runner.Request, runner.Calls) error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.hook = hook
 }
 
-func (r *rig) requests() []turn.Request {
+func (r *rig) requests() []runner.Request {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.turns)

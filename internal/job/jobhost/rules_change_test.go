@@ -9,8 +9,8 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 func TestAChangeKeepsToBindingsAndTotals(t *testing.T) {
@@ -69,7 +69,7 @@ func TestAModelJoinsTheJobWhoseCallWasChanged(t *testing.T) {
 				r.apply(doc)
 				r.Advance(r.TTL)
 				changed := make(chan struct{})
-				r.onTurn(func(context.Context, turn.Request, turn.Calls) error { <-changed; return nil })
+				r.onTurn(func(context.Context, runner.Request, runner.Calls) error { <-changed; return nil })
 				r.post(events.Mail{ID: "2", Conversation: "c", Data: asJSON([]string{"send " + payment("120", "")})})
 				err := r.change(first, payment("50", ""))
 				close(changed)

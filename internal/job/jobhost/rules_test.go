@@ -11,8 +11,8 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const refundTiers = `    rules:
@@ -109,7 +109,7 @@ func TestReadsCountForATotal(t *testing.T) {
 
 // diesAfter has each first attempt make a call, and then wait for the end of its node.
 func (r *rig) diesAfter(call string) {
-	r.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+	r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 		if req.Attempt == 1 {
 			_ = makeCall(ctx, calls, call)
 			<-ctx.Done()

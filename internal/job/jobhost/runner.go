@@ -11,8 +11,8 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // Runner is the runner sandbox. It hands each turn's mail to the role's sandbox, and replies with the result.
@@ -20,8 +20,8 @@ type Runner struct {
 	Prompt string // begins each brief; it may be empty
 }
 
-// Run implements turn.Runner.
-func (r Runner) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+// Run implements runner.Runner.
+func (r Runner) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	if req.Resume != nil && req.Events[0].Type == events.JobFinished {
 		return replyToResult(req.Events[0].Data)
 	}
@@ -45,17 +45,18 @@ func (r Runner) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tu
 		return refuseTask("Too many tasks are open. Please send this one again when others have ended.")
 	}
 	if err != nil {
-		return turn.Reply{}, err
+		return runner.Reply{}, err
 	}
 
-	return turn.Reply{JSON: json.RawMessage("null")}, nil
+	return runner.Reply{JSON: json.RawMessage("null")}, nil
 }
 
-// ResumesForFree reports that the turn on a job's result asks no model. All spending is in launches, which wait for room themselves.
-func (Runner) ResumesForFree() bool { return true }
+// Traits implements runner.Runner. The turn on a job's result asks no model: all spending is in launches, which wait for
+// room themselves.
+func (Runner) Traits() runner.Traits { return runner.Traits{ResumesForFree: true} }
 
 // taskOf returns the subject and text of a mail, or else all its data. Unlike a preview, it keeps what an e-mail quotes.
-func taskOf(mail turn.TriggerEvent) string {
+func taskOf(mail runner.TriggerEvent) string {
 	var text string
 	var fields struct {
 		Subject, Quoted, Question string
@@ -83,7 +84,7 @@ func paragraphs(texts ...string) string {
 	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return strings.TrimSpace(text) == "" }), "\n\n")
 }
 
-func replyToResult(data json.RawMessage) (turn.Reply, error) {
+func replyToResult(data json.RawMessage) (runner.Reply, error) {
 	var ended struct {
 		Outcome     events.JobOutcome
 		Why, Result string
@@ -92,7 +93,7 @@ func replyToResult(data json.RawMessage) (turn.Reply, error) {
 		Silent, Discarded, Attachments bool
 	}
 	if err := json.Unmarshal(data, &ended); err != nil {
-		return turn.Reply{}, fmt.Errorf("read the job's result: %w", err)
+		return runner.Reply{}, fmt.Errorf("read the job's result: %w", err)
 	}
 
 	if ended.Silent { // a conversation finds its pull request in its newest replies
@@ -116,11 +117,11 @@ type sandboxReply struct {
 	Discarded   bool              `json:"discarded,omitempty"` // see outcome.Discarded
 }
 
-func refuseTask(text string) (turn.Reply, error) {
+func refuseTask(text string) (runner.Reply, error) {
 	return sandboxReply{Outcome: events.JobFailed, Text: text}.encode()
 }
 
-func (r sandboxReply) encode() (turn.Reply, error) {
+func (r sandboxReply) encode() (runner.Reply, error) {
 	reply, err := plainjson.Marshal(r)
-	return turn.Reply{JSON: reply}, err
+	return runner.Reply{JSON: reply}, err
 }

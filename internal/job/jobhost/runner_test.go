@@ -8,15 +8,15 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
-type briefTaker struct{ Brief string }
-
-func (*briefTaker) Fence() error { return nil }
-
-func (*briefTaker) Suspended() bool { return false }
+type briefTaker struct {
+	runnertest.Calls
+	Brief string
+}
 
 func (b *briefTaker) Call(_ context.Context, _, _ string, args json.RawMessage) (json.RawMessage, error) {
 	return nil, json.Unmarshal(args, b)
@@ -25,7 +25,7 @@ func (b *briefTaker) Call(_ context.Context, _, _ string, args json.RawMessage) 
 // runOnMail gives the runner mail that poses as a job's result.
 func runOnMail(t *testing.T, prompt, data string) (brief, reply string) {
 	var calls briefTaker
-	got, err := jobhost.Runner{Prompt: prompt}.Run(t.Context(), turn.Request{Events: []turn.TriggerEvent{{Type: events.JobFinished, Data: []byte(data)}}}, &calls)
+	got, err := jobhost.Runner{Prompt: prompt}.Run(t.Context(), runner.Request{Events: []runner.TriggerEvent{{Type: events.JobFinished, Data: []byte(data)}}}, &calls)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,14 +62,14 @@ func FuzzTheRunnerLaunchesOrSaysWhyNot(f *testing.F) {
 	})
 }
 
-type fullSeat struct{ turn.Calls }
+type fullSeat struct{ runner.Calls }
 
 func (fullSeat) Call(context.Context, string, string, json.RawMessage) (json.RawMessage, error) {
 	return nil, jobhost.ErrFull
 }
 
 func TestTheRunnerAnswersATaskTooMany(t *testing.T) {
-	reply, err := jobhost.Runner{Prompt: "Work."}.Run(t.Context(), turn.Request{}, fullSeat{})
+	reply, err := jobhost.Runner{Prompt: "Work."}.Run(t.Context(), runner.Request{}, fullSeat{})
 	if err != nil || !strings.Contains(string(reply.JSON), "Too many tasks") {
 		t.Errorf("got %s, %v", reply.JSON, err)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 func TestOneVisitorHasFewOpenJobs(t *testing.T) {
@@ -33,7 +33,7 @@ func TestVisitorsAtOnceLeaveRoomForOtherJobs(t *testing.T) {
 		r.apply(shared + fmt.Sprintf("    concurrency: %d\n", job.MaxOpenWeb+3))
 		r.Advance(r.TTL)
 		var refused atomic.Int64
-		r.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 			if err := makeCall(ctx, calls, callAsk); err != nil && strings.Contains(err.Error(), "open jobs") {
 				if refused.Add(1); req.Events[0].ID == "other" {
 					t.Error(err)

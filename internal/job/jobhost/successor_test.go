@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 // escalateBesideKim escalates Zelda's conversation, and has the taking keep a message from Kim.
@@ -52,7 +52,7 @@ func (r *rig) wantOneResume(outcome events.TurnOutcome) {
 
 func TestAnEscalationIsAnsweredAfterTheErasureOfAnother(t *testing.T) {
 	resume := func(r *rig) { r.must(r.operate(graph.ResumeSeat{Handle: "dev"})) }
-	slowly := func(context.Context, turn.Request, turn.Calls) error {
+	slowly := func(context.Context, runner.Request, runner.Calls) error {
 		<-time.After(20 * time.Second)
 		return nil
 	}

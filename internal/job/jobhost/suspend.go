@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -83,7 +84,7 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 		request.MailEnd, err = a.reader().MailEnd(ctx)
 	case kind.Judged:
 		j.Why = a.madeBefore(j.Tool, e)
-		j.Version = a.turn.Version()
+		j.Version = a.turn.About.Version()
 	}
 
 	return kind.Begin(j, request), err
@@ -169,7 +170,7 @@ func (a *attempt) save(e turn.TurnEnd) (s jobstore.Context) {
 }
 
 // newest bounds a list of events. The latest ones keep their data first.
-func newest(all []turn.TriggerEvent) []turn.TriggerEvent {
+func newest(all []runner.TriggerEvent) []runner.TriggerEvent {
 	const most = 20
 	all, room := all[max(0, len(all)-most):], job.MaxText
 	for i := range slices.Backward(all) {

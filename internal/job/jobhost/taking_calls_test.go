@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 func TestATakingNamesTheCallsOfMailThatWaits(t *testing.T) {
@@ -87,7 +87,7 @@ func TestATakingNamesTheCallsOfAnEscalationWhoseReplyIsUndelivered(t *testing.T)
 	inOneChat(t, func(r *rig) {
 		r.apply(strings.Replace(chatCompany(), "approve: [send]", "approve: []", 1))
 		r.Advance(r.TTL)
-		r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error {
+		r.onTurn(func(ctx context.Context, _ runner.Request, calls runner.Calls) error {
 			return makeCall(ctx, calls, callPay)
 		})
 		r.chat(zelda, "help", callEscalate)

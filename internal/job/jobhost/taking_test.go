@@ -14,11 +14,11 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (
@@ -139,7 +139,7 @@ func TestTakeReplyAndReturn(t *testing.T) {
 
 // stall has the next turn make calls, and then wait until it is ended.
 func (r *rig) stall(plan ...string) {
-	r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error {
+	r.onTurn(func(ctx context.Context, _ runner.Request, calls runner.Calls) error {
 		r.onTurn(nil)
 		for _, call := range plan {
 			r.must(nil, makeCall(ctx, calls, call))
@@ -422,7 +422,7 @@ func TestASecondReturnDoesNotResumeAnEscalationAgain(t *testing.T) {
 func TestOnlyATakingStopsTheTurn(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.chat(zelda, "hello")
-		r.onTurn(func(ctx context.Context, _ turn.Request, _ turn.Calls) error {
+		r.onTurn(func(ctx context.Context, _ runner.Request, _ runner.Calls) error {
 			select {
 			case <-ctx.Done():
 			case <-time.After(5 * time.Second):

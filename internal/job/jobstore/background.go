@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
-	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 // Context is the stored form of a job's context: what the agent resumes from.
 type Context struct {
-	turn.Resume
+	runner.Resume
 	Conversation json.RawMessage `json:"messages,omitempty"`
 }
 

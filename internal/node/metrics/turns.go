@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -35,7 +36,7 @@ func newTurns(r prometheus.Registerer) *turns {
 		took: histograms(r, "tenure_turn_seconds",
 			"How long an attempt at a turn took, by how it ended.", "outcome", slow, ends...),
 		attempts: histogram(r, "tenure_turn_attempts",
-			"How many attempts a completed turn took.", []float64{1, 2, 3, 5, 10, turn.Budget}),
+			"How many attempts a completed turn took.", []float64{1, 2, 3, 5, 10, runner.MaxAttempts}),
 		waited: histogram(r, "tenure_mailbox_wait_seconds",
 			"How long mail waited until the first attempt at its turn began, by the wall clocks of the sender and the node.", slow),
 		skipped: counters(r, "tenure_triggers_skipped_total",

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -26,7 +27,9 @@ type agent struct {
 	runs map[string]int // attempts by event; guarded by mu
 }
 
-func (a *agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+func (*agent) Traits() runner.Traits { return runner.Traits{} }
+
+func (a *agent) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	id := req.Events[0].ID
 	a.mu.Lock()
 	a.runs[id]++
@@ -37,14 +40,14 @@ func (a *agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tu
 	case id == "panics":
 		panic("of the test")
 	case id == "always-fails", id == "fails-twice" && run <= 2:
-		return turn.Reply{}, errors.New("no answer from the provider")
+		return runner.Reply{}, errors.New("no answer from the provider")
 	case id == "breaks":
 		if _, err := calls.Call(ctx, "1", tool.NameSend, json.RawMessage(`{"to":"ops","type":"task_assigned","data":{}}`)); err != nil {
-			return turn.Reply{}, err
+			return runner.Reply{}, err
 		}
-		return turn.Reply{}, errors.New("after it had acted")
+		return runner.Reply{}, errors.New("after it had acted")
 	}
-	return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
+	return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 }
 
 // send stores mail for dev whose event happened that long ago.
@@ -124,7 +127,7 @@ func TestTurns(t *testing.T) {
 		}
 		m, a := metrics.New("test"), &agent{runs: map[string]int{}}
 		n := nodetest.Start(t.Context(), f, "a", func(_ *nodetest.Node, g *node.Given) {
-			g.Metrics, g.Runner = m, func(company.Role) turn.Runner { return a }
+			g.Metrics, g.Runner = m, func(company.Role) runner.Runner { return a }
 		})
 		defer func() { _ = n.Stop() }()
 		f.Until(func() bool { return len(n.Held()) == 2 })
@@ -167,7 +170,7 @@ func TestTurns(t *testing.T) {
 		f.Advance(8 * time.Hour)
 		scrape(t, m).want(map[string]float64{
 			"tenure_mail_parked_total": 1, "tenure_triggers_skipped_total reason=parked": 1,
-			"tenure_turns_ended_total outcome=failed": 2 + turn.Budget, "tenure_turns_ended_total outcome=completed": 3,
+			"tenure_turns_ended_total outcome=failed": 2 + runner.MaxAttempts, "tenure_turns_ended_total outcome=completed": 3,
 		})
 	})
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 // Limits of what a node keeps. overhead is what an entry takes beside its text.
@@ -58,8 +58,8 @@ func (t *Transcripts) Run(ctx context.Context) error {
 	return nil
 }
 
-// Began implements turn.Transcript.
-func (t *Transcripts) Began(req turn.Request) {
+// Began implements program.Transcript.
+func (t *Transcripts) Began(req runner.Request) {
 	text := fmt.Sprintf("a turn begins, attempt %d", req.Attempt)
 	switch {
 	case len(req.Events) > 0 && req.Events[0].Type == events.ReflectionDue:
@@ -70,17 +70,17 @@ func (t *Transcripts) Began(req turn.Request) {
 	t.add(req, graph.TranscriptEntry{Kind: graph.TranscriptBegan, Text: text})
 }
 
-// Wrote implements turn.Transcript.
-func (t *Transcripts) Wrote(req turn.Request, line string, cut bool) {
+// Wrote implements program.Transcript.
+func (t *Transcripts) Wrote(req runner.Request, line string, cut bool) {
 	t.add(req, graph.TranscriptEntry{Kind: graph.TranscriptLine, Text: line, Cut: cut})
 }
 
-// Ended implements turn.Transcript.
-func (t *Transcripts) Ended(req turn.Request, how string) {
+// Ended implements program.Transcript.
+func (t *Transcripts) Ended(req runner.Request, how string) {
 	t.add(req, graph.TranscriptEntry{Kind: graph.TranscriptEnded, Text: how})
 }
 
-func (t *Transcripts) add(req turn.Request, e graph.TranscriptEntry) {
+func (t *Transcripts) add(req runner.Request, e graph.TranscriptEntry) {
 	e.At, e.Epoch = time.Now(), req.Epoch
 	if len(req.Events) > 0 {
 		e.Event = req.Events[0].ID

@@ -10,12 +10,12 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/node/transcript"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
-func on(seat string) turn.Request {
-	return turn.Request{Seat: seat, Epoch: 3, Attempt: 2, Events: []turn.TriggerEvent{{ID: "mail-1"}}}
+func on(seat string) runner.Request {
+	return runner.Request{Seat: seat, Epoch: 3, Attempt: 2, Events: []runner.TriggerEvent{{ID: "mail-1"}}}
 }
 
 // shown lists entries by kind, number and text.
@@ -38,7 +38,7 @@ func want(t *testing.T, got []graph.TranscriptEntry, lines ...string) {
 func TestTurnsInOrder(t *testing.T) {
 	t.Parallel()
 	all, looksBack := transcript.New(), on("dev")
-	looksBack.Events = []turn.TriggerEvent{{ID: "due", Type: events.ReflectionDue}}
+	looksBack.Events = []runner.TriggerEvent{{ID: "due", Type: events.ReflectionDue}}
 	all.Began(on("dev"))
 	all.Wrote(on("ops"), "of another seat", false)
 	all.Wrote(on("dev"), "reads", true)

@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/coder/websocket"
+
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
 // MaxMessage is the longest message that a service may send, in bytes: a line of the exec protocol, and its newline.
@@ -36,8 +38,15 @@ const (
 // ErrRefused is why a connection has ended that the service closed with statusUnauthorized.
 var ErrRefused = errors.New("it refused the token; check the role's headers and secrets")
 
-// ErrTooLong is why a connection has ended on which the service sent more than MaxMessage at once.
-var ErrTooLong = fmt.Errorf("it sent a line of more than %d bytes", MaxMessage-1)
+// tooLongError is why a connection has ended on which the service sent more than MaxMessage at once.
+type tooLongError struct{}
+
+func (tooLongError) Error() string {
+	return fmt.Sprintf("it sent a line of more than %d bytes", MaxMessage-1)
+}
+
+// Is makes it a runner.ErrTooLong.
+func (tooLongError) Is(target error) bool { return target == runner.ErrTooLong }
 
 var (
 	errClosed  = errors.New("the node closed the connection")
@@ -108,7 +117,7 @@ func (c *Conn) describe(err error) error {
 	closed, isClose := errors.AsType[websocket.CloseError](err)
 	switch {
 	case errors.Is(err, websocket.ErrMessageTooBig):
-		return ErrTooLong
+		return tooLongError{}
 	case !isClose:
 		return fmt.Errorf("the connection broke %s: %w", c.age(), err)
 	case closed.Code == statusUnauthorized && time.Since(c.opened) < refusalWindow:

@@ -15,12 +15,12 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/history/rehearsal"
 	"github.com/seat-tenure/tenure/internal/history/rehearsal/cases"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const shop = `company: {name: Shop}
@@ -333,7 +333,7 @@ func TestACaseFailsWithoutItsEarlierExchanges(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	seat.Fence = func() error { return turn.ErrFenced }
+	seat.Fence = func() error { return runner.ErrFenced }
 	if p := file.Cases[0].Play(t.Context(), seat); !strings.Contains(fmt.Sprint(p.Failures), "an earlier exchange") {
 		t.Errorf("got %v", p.Failures)
 	}

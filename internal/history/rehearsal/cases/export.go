@@ -15,13 +15,14 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm/toolresult"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/history/rehearsal"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 	"github.com/seat-tenure/tenure/internal/mail/outcome"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // Past is a turn that has ended.
@@ -37,7 +38,7 @@ func Export(p Past) ([]byte, error) {
 	if err := p.exportable(); err != nil {
 		return nil, err
 	}
-	calls := slices.DeleteFunc(p.steps(events.StepCall), func(s events.TurnStep) bool { return strings.HasPrefix(s.Error, turn.NoSuchTool) })
+	calls := slices.DeleteFunc(p.steps(events.StepCall), func(s events.TurnStep) bool { return strings.HasPrefix(s.Error, model.NoSuchTool) })
 	var w writer
 	w.line("# A past turn. It has a customer's words: replace what is personal before you share this file.")
 	w.tools(calls)
@@ -141,7 +142,7 @@ func (w *writer) message(mail []events.TurnStep) error {
 	var texts []string
 	var who rehearsal.Customer
 	for _, s := range mail {
-		var e turn.TriggerEvent
+		var e runner.TriggerEvent
 		if err := json.Unmarshal(s.Input, &e); err != nil {
 			return fmt.Errorf("its mail cannot be read: %w", err)
 		}

@@ -8,9 +8,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/history/rehearsal/cases"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // pastWith returns a turn that has a text wherever a customer or a server can put one.
@@ -89,7 +89,7 @@ func TestExportLeavesOutWhatCannotBePlayed(t *testing.T) {
 	}
 	past.Steps = append(past.Steps,
 		events.TurnStep{Kind: events.StepInstructions, Cut: true},
-		events.TurnStep{Kind: events.StepCall, Tool: "crm__invented", Error: turn.NoSuchTool},
+		events.TurnStep{Kind: events.StepCall, Tool: "crm__invented", Error: model.NoSuchTool},
 		events.TurnStep{Kind: events.StepCall, Tool: "crm__drop", Outcome: string(events.CallRefused), Rule: "rules[0]", Error: "no"},
 		events.TurnStep{Kind: events.StepCall, Tool: "crm__fail", Error: jobhost.ApprovalRequired + ", says the server"},
 		call("remember", `{"text":"in its own words"}`, "kept"), call("crm__get", `{"q":1}`, ""), call("crm__get", `{"q":2}`, `"quoted"`),

@@ -1,0 +1,62 @@
+package program
+
+import (
+	"slices"
+	"strings"
+)
+
+// ForSeat returns the kind as a seat runs it, with the role's arguments. If the seat's memory is scoped, the agent
+// keeps nothing from one turn for the next, whatever the role says: the next may be somebody else's.
+func (k CLIKind) ForSeat(args []string, scoped bool) CLIKind {
+	if k.forSeat == nil {
+		return k.With(args)
+	}
+	return k.forSeat(k, slices.Clone(args), scoped)
+}
+
+const noAutoMemory = "CLAUDE_CODE_DISABLE_AUTO_MEMORY=1"
+
+// deadEnds are Claude Code's tools that promise what ends with its process, or that pass for the seat's.
+var deadEnds = []string{"CronCreate", "CronDelete", "CronList", "ScheduleWakeup", "SendMessage", "ListAgents"}
+
+func claudeForSeat(k CLIKind, args []string, scoped bool) CLIKind {
+	wanted := toolsNamed(args)
+	if denied := slices.DeleteFunc(slices.Clone(deadEnds), func(name string) bool { return slices.Contains(wanted, name) }); len(denied) > 0 {
+		k.Program = slices.Insert(slices.Clone(k.Program), 1, "--disallowedTools="+strings.Join(denied, ",")) // a flag follows, which ends the list
+	}
+	if scoped {
+		k.Env = append(slices.Clone(k.Env), noAutoMemory)
+		k = k.With([]string{"--no-session-persistence"})
+		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "--continue" || arg == "-c" }) // the newest session may be anybody's
+	}
+	return k.With(args)
+}
+
+// toolsNamed returns the tools that Claude Code's arguments ask for.
+func toolsNamed(args []string) (names []string) {
+	listing := false
+	for _, arg := range args {
+		if strings.HasPrefix(arg, "-") {
+			var flag string
+			flag, arg, _ = strings.Cut(arg, "=")
+			listing = flag == "--tools" || flag == "--allowedTools" || flag == "--allowed-tools"
+		}
+		if listing {
+			names = append(names, strings.Fields(strings.ReplaceAll(arg, ",", " "))...)
+		}
+	}
+	return names
+}
+
+func codexForSeat(k CLIKind, args []string, scoped bool) CLIKind {
+	if !scoped {
+		return k.With(args)
+	}
+	drop := []string{"--ephemeral"}      // Codex refuses a flag that is repeated
+	if slices.Contains(args, "--last") { // the newest session may be anybody's
+		drop = append(drop, "resume", "fork", "--last", "--all")
+	} else if i := slices.Index(args, "resume"); i >= 0 {
+		args[i] = "fork" // resume adds to the session in spite of --ephemeral
+	}
+	return k.With([]string{"--ephemeral"}).With(slices.DeleteFunc(args, func(arg string) bool { return slices.Contains(drop, arg) }))
+}

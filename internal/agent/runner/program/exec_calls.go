@@ -1,0 +1,100 @@
+package program
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"github.com/seat-tenure/tenure/aggregates/budget"
+	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+)
+
+// nameListTools names the call by which a program asks for the seat's tools.
+const nameListTools = "list_tools"
+
+// programCalls does the calls of one turn of a program.
+type programCalls struct {
+	charging
+	tools []tool.Tool
+	files *fetchedFiles // nil unless the agent is a service
+}
+
+func callsOfProgram(req runner.Request, calls runner.Calls) *programCalls {
+	return &programCalls{charging: charging{Calls: calls}, tools: req.Tools}
+}
+
+// answer makes a call, and returns its result line and its error. run is "" unless the program is multiplexed.
+func (c *programCalls) answer(ctx context.Context, run string, l Line) (result []byte, err error) {
+	var value json.RawMessage
+	switch {
+	case l.Tool == nameListTools:
+		value, err = listTools(c.tools)
+	case l.Tool == nameFetchAttachment && c.files != nil:
+		value, err = c.files.fetch(ctx, l.Args)
+	case l.Tool == tool.NameConfirm:
+		value, err = c.confirm(ctx, l)
+	default:
+		value, err = c.Call(ctx, l.ID, l.Tool, l.Args)
+	}
+	return encodeResult(run, l.ID, value, err, c.Suspended()), err
+}
+
+// listTools describes tools as a model runner does, so that a program can pass them on to any provider.
+func listTools(tools []tool.Tool) (json.RawMessage, error) {
+	type described struct {
+		Name        string `json:"name"`
+		Description string `json:"description"`
+		InputSchema any    `json:"input_schema"`
+	}
+	list := struct {
+		Tools        []described `json:"tools"`
+		Instructions string      `json:"instructions,omitempty"`
+	}{[]described{}, tool.Instructions(tools)}
+	for _, f := range runner.FunctionsOf(tools) {
+		list.Tools = append(list.Tools, described{f.Name, f.Description, f.Parameters})
+	}
+	return json.Marshal(list)
+}
+
+// nameCharge names the call by which a program reports what it spent.
+const nameCharge = "charge"
+
+// charging adds charge to a program's calls. It is not one of the seat's tools, because what was spent counts also
+// after a question or a fence. A program makes one call at a time.
+type charging struct {
+	runner.Calls
+	noRoom *meter.NoRoomError // set once charge has answered false
+}
+
+// Call implements runner.Calls.
+func (c *charging) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
+	attempt := meter.From(ctx)
+	if name != nameCharge && c.noRoom != nil {
+		return nil, errcode.New(errcode.OverBudget, "%s refused: %v", name, c.noRoom)
+	}
+	if name != nameCharge || attempt == nil {
+		return c.Calls.Call(ctx, id, name, args)
+	}
+	spent, err := budget.ParseCharge(args)
+	if err != nil {
+		return nil, tool.Refuse(name, "%w", err)
+	}
+	if err := attempt.Charge(ctx, spent); err != nil && !errors.As(err, &c.noRoom) {
+		return nil, err
+	}
+	if err := c.Fence(); errors.Is(err, runner.ErrFenced) {
+		return nil, err
+	}
+	return json.Marshal(map[string]bool{"room": c.noRoom == nil})
+}
+
+// blame attributes the failure of a program that was told to stop to the cap.
+func (c *charging) blame(err error) error {
+	if c.noRoom == nil {
+		return err
+	}
+	return errors.Join(err, c.noRoom)
+}
