@@ -32,7 +32,7 @@ func (s *seat) reconcile(key string) {
 	j := s.get(key)
 	s.launcher.WakePlacer(j)
 	if j.Taking != nil || j.Deferred {
-		s.releaseHeld(j)
+		s.posts.releaseHeld(j)
 		s.wakeDeferred(j.Conversation)
 	}
 }
@@ -137,7 +137,7 @@ func (s *seat) performed(ctx context.Context, then job.Record, e job.Effect, res
 // perform is Perform with a bound on the stops under way, with posts in order, and with the results of jobs ahead of kept mail.
 func (s *seat) perform(ctx context.Context, j job.Record, e job.Effect) error {
 	if e.Kind == job.Post || e.Kind == job.PostReply {
-		return s.postInOrder(ctx, j, e)
+		return s.posts.send(ctx, j, e)
 	}
 
 	if e.Kind == job.Publish { // an ended job does not owe it, so Perform never meets it

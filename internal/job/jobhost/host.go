@@ -100,10 +100,10 @@ type seat struct {
 	// that finds its part stored relies on it.
 	writes *semaphore.Weighted
 	floors floors
-	posts  begunPosts
+	lost   lostcalls.Reader
 
+	posts    *postOrder
 	launcher *coding.Launcher
-	lost     lostcalls.Reader
 
 	mu      sync.Mutex // guards what follows
 	tracked map[string]*tracked
@@ -131,6 +131,7 @@ func (h *Host) Warm(context.Context, string) error { return nil }
 func (h *Host) Up(ctx context.Context, held component.Held) error {
 	s := &seat{Deps: &h.Deps, tenure: held.Tenure, established: held.Established, writes: semaphore.NewWeighted(allWrites)}
 	s.life, s.end = context.WithCancel(context.WithoutCancel(ctx))
+	s.posts = &postOrder{seat: s}
 	s.launcher = coding.NewLauncher(s.life, &s.Coding, s.tenure, launcherSeat{erasures{s.Deps}, s})
 
 	h.mu.Lock()
@@ -310,7 +311,7 @@ func (s *seat) update(ctx context.Context, key string, decide func(job.Record) (
 		}
 		// Since is when the post was written. A post that a successor has taken over keeps its place.
 		if strings.HasPrefix(j.Post, j.ID()) && j.Post != old.Post {
-			j.Since = s.queue(j.Conversation).NextTime(j.Since)
+			j.Since = s.posts.queue(j.Conversation).NextTime(j.Since)
 		}
 
 		position, err = s.store(ctx, s.noteRun(old, j), old.Change)

@@ -196,7 +196,7 @@ func (s *seat) newTaking(ctx context.Context, c company.Company, in job.Interven
 	if s.count(job.Taken) >= job.MaxOpen && !in.KeepAgent {
 		return job.Record{}, errcode.New(errcode.WrongState, "people have %d conversations of seat %q, which is the limit; give some back first", job.MaxOpen, s.handle())
 	}
-	j := job.NewTaking(s.handle(), events.RowKey(rand.Text()), in.Conversation, customer, to, by, s.nextTime(in.Conversation))
+	j := job.NewTaking(s.handle(), events.RowKey(rand.Text()), in.Conversation, customer, to, by, s.posts.nextTime(in.Conversation))
 	if in.KeepAgent {
 		j = job.End(j, events.JobCompleted, "", j.Created)
 	}
@@ -242,7 +242,7 @@ func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) 
 	m, err := jobstore.MessageOf(s.Store.Subjects(), events.Mail{
 		Handle: j.Handle, Mailbox: events.Inbox, ID: job.NextReplyID(j), Type: events.PersonReplied, Time: utcNow(),
 		Conversation: j.Conversation, Actor: in.By, Data: data, Baggage: b,
-	}, s.nextTime(j.Conversation))
+	}, s.posts.nextTime(j.Conversation))
 	if err != nil {
 		return j, err
 	}

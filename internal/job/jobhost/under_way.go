@@ -138,12 +138,12 @@ func (s *seat) undelivered(ctx context.Context, conversation string) []job.Under
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 
-	if s.inherit(ctx) != nil {
+	if s.posts.inherit(ctx) != nil {
 		return []job.UnderWay{{Kind: "REPLY", Text: "It is not known whether the agent's last reply was delivered."}}
 	}
-	s.offerInboxPosts(ctx, conversation)
+	s.posts.offerInboxPosts(ctx, conversation)
 
-	return job.Undelivered(s.queue(conversation), s.Turns.Episodes(s.handle(), conversation), utcNow())
+	return job.Undelivered(s.posts.queue(conversation), s.Turns.Episodes(s.handle(), conversation), utcNow())
 }
 
 // unfinishedMail returns the mail of a conversation that has calls and no completion. It searches the calls, so it does not matter
