@@ -104,7 +104,7 @@ func recordedCalls(j job.Record, recorded []steps.Call, readsSeat bool) (all []j
 }
 
 // unrecordedCalls lists the remembered calls that have no step. Their scope may be unknown, so it leaves their arguments out.
-// inDoubt says that there is one whose conversation is unknown. A holder of release 0.4.0 names no conversations.
+// inDoubt says that there is one whose conversation is unknown. Most calls that were stored below feature level 5 name none.
 func unrecordedCalls(j job.Record, recorded []steps.Call, remembered []knowledge.SeenCall) (all []job.EarlierCall, inDoubt bool) {
 	var spans []steps.CallSpan
 	for _, c := range recorded {

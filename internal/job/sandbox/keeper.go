@@ -1,7 +1,6 @@
 package sandbox
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -261,7 +260,7 @@ func (k *keeper) handle(conn net.Conn) {
 		return
 	}
 	if k.model != nil && req.TTL > 0 { // a node that has just started asks without one
-		waited := max(0, time.Since(cmp.Or(req.Sent, time.Now()))) // an older node names no time
+		waited := max(0, time.Since(req.Sent))
 		k.model.AdmitFor(k.PollWithin - waited)
 	}
 

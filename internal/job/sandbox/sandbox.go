@@ -96,8 +96,7 @@ type Status struct {
 	Question string          `json:"question,omitempty"` // only with exit code 0
 	Usage    json.RawMessage `json:"usage,omitempty"`    // a JSON object: the arguments of the tool charge, or the budget.Count of a model proxy
 	Why      string          `json:"why,omitempty"`      // explains a failure or a missing launch, if known
-	// Unpushed says that the command has exited with 0, but its work must not be pushed. ExitCode is 1 then, so that a holder of
-	// release 0.5.0 fails the job too.
+	// Unpushed says that the command has exited with 0, but its work must not be pushed. ExitCode is 1 then, which fails the job.
 	Unpushed bool `json:"unpushed,omitempty"`
 	// Discarded says that the command has changed a checkout whose work is not to be pushed.
 	Discarded bool `json:"discarded,omitempty"`
