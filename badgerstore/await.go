@@ -131,7 +131,7 @@ func (s *Store) completionsOf(rows projections.Rows, applied []events.Recorded) 
 		if !s.awaited(key) {
 			continue
 		}
-		if c, found, err := projections.NewView(rows).Completion(e.Handle, e.EventID); err == nil && found {
+		if c, found, err := projections.CompletionIn(rows, e.Handle, e.EventID); err == nil && found {
 			all[key] = &c
 		}
 	}

@@ -13,6 +13,13 @@ import (
 	"github.com/seat-tenure/tenure/projections/rowstest"
 )
 
+// fastRows are decoded as a store's are.
+type fastRows struct{ rowstest.Memory }
+
+func (fastRows) Unmarshal(data []byte, row any) error {
+	return badgerstore.Decoder{}.Unmarshal(data, row)
+}
+
 // FuzzDecoder compares the store's decoder with the standard library's, on the row that has the most of users' text.
 func FuzzDecoder(f *testing.F) {
 	for _, reply := range []string{`null`, `""`, `1e999`, `-0.10`, `{"a":[{}],"a":"\ud800\u0000<\\\""}`, "\"\xff\u2028\"", ` [ 12345678901234567890123 ] `} {
@@ -30,10 +37,7 @@ func FuzzDecoder(f *testing.F) {
 			t.Fatal(err)
 		}
 		want, _, err := projections.NewView(rows).Completion("dev", text)
-		got, found, fastErr := projections.NewView(struct {
-			rowstest.Memory
-			badgerstore.Decoder
-		}{Memory: rows}).Completion("dev", text)
+		got, found, fastErr := projections.NewView(fastRows{rows}).Completion("dev", text)
 		if diff := cmp.Diff(want, got); diff != "" || !found {
 			t.Fatalf("%v (-want +got):\n%s", errors.Join(err, fastErr), diff)
 		}

@@ -26,7 +26,7 @@ func (s *Store) Update(fn func(projections.Rows) error) error {
 }
 
 // Read runs fn on a snapshot, whatever the copies' states.
-func (s *Store) Read(fn func(projections.Rows) error) error {
+func (s *Store) Read(fn func(projections.Snapshot) error) error {
 	txn := s.life.db.NewTransaction(false)
 	defer txn.Discard()
 	return fn(&snapshot{store: s, txn: txn})

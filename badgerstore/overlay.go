@@ -125,13 +125,13 @@ func (o *overlay) reset() {
 	clear(o.rows)
 }
 
-// Committed returns the position of the stream's newest event that is stored. Projections look for this method.
+// Committed returns the position of the stream's newest event that is stored.
 func (o *overlay) Committed() uint64 { return o.under.Committed() }
 
-// Remember implements projections.Remembering, for a row that was just put.
+// Remember implements projections.Rows.
 func (o *overlay) Remember(key string, row any) { o.rows[key] = edit{o.rows[key].data, row} }
 
-// Recall implements projections.Remembering.
+// Recall implements projections.Rows.
 func (o *overlay) Recall(key string) (any, bool) {
 	if e, ok := o.rows[key]; ok {
 		return e.value, e.value != nil
@@ -139,11 +139,14 @@ func (o *overlay) Recall(key string) (any, bool) {
 	return o.under.Recall(key)
 }
 
-// Absent implements projections.Remembering.
+// Absent implements projections.Rows.
 func (o *overlay) Absent(key string) { o.under.Absent(key) }
 
-// Defer implements projections.Deferring.
-func (o *overlay) Defer(key string, row any) { o.rows[key] = edit{value: row} }
+// Defer implements projections.Rows.
+func (o *overlay) Defer(key string, row any) error {
+	o.rows[key] = edit{value: row}
+	return nil
+}
 
 func (o *overlay) Get(key string) ([]byte, bool, error) {
 	if e, ok := o.rows[key]; ok {

@@ -18,16 +18,16 @@ func (t Table) Close() error { return t.store.Close() }
 
 // Get reads one row.
 func (t Table) Get(key string) (row []byte, found bool, err error) {
-	err = t.store.read(func(rows projections.Rows) error {
+	err = t.store.read(func(rows projections.Snapshot) error {
 		row, found, err = rows.Get(key)
 		return err
 	})
 	return row, found, err
 }
 
-// Scan is projections.Rows.Scan.
+// Scan is projections.RowReader.Scan.
 func (t Table) Scan(prefix, after string, limit int) (page []projections.KeyRow, err error) {
-	err = t.store.read(func(rows projections.Rows) error {
+	err = t.store.read(func(rows projections.Snapshot) error {
 		page, err = rows.Scan(prefix, after, limit)
 		return err
 	})
@@ -40,7 +40,7 @@ func (t Table) Write(rows []projections.KeyRow) error {
 	s := t.store
 	s.writer.Lock()
 	defer s.writer.Unlock()
-	if err := errors.Join(s.room(), s.read(func(projections.Rows) error { return nil })); err != nil {
+	if err := errors.Join(s.room(), s.read(func(projections.Snapshot) error { return nil })); err != nil {
 		return err
 	}
 	err := t.write(rows)

@@ -10,17 +10,15 @@ import (
 	"github.com/seat-tenure/tenure/projections"
 )
 
-var errReadOnly = errors.New("a view cannot change rows")
-
 // View runs fn on a snapshot of all rows. fn must not wait for anything: a
 // rebuild waits for it. Rows of a stream whose copy is rebuilding or out of
 // service answer *projections.NotServedError, as does everything once damage was
 // found. What fn returns is returned, unless damage came to light.
 func (s *Store) View(fn func(projections.View) error) error {
-	return s.read(func(rows projections.Rows) error { return fn(projections.NewView(rows)) })
+	return s.read(func(rows projections.Snapshot) error { return fn(projections.NewView(rows)) })
 }
 
-func (s *Store) read(fn func(projections.Rows) error) error {
+func (s *Store) read(fn func(projections.Snapshot) error) error {
 	s.mu.Lock()
 	l, refused, mark := s.life, s.refused, s.changes.Mark()
 	switch {
@@ -62,7 +60,7 @@ type snapshot struct {
 	damage  error
 }
 
-// ChangedSince implements projections.Changing.
+// ChangedSince implements projections.Snapshot.
 func (r *snapshot) ChangedSince(mark uint64) (changed projections.Changed, now uint64, known bool) {
 	r.store.mu.Lock()
 	defer r.store.mu.Unlock()
@@ -86,7 +84,7 @@ func (r *snapshot) Scan(prefix, after string, limit int) ([]projections.KeyRow, 
 	return page, r.note(err)
 }
 
-// ScanBack implements projections.Backwards.
+// ScanBack implements projections.Snapshot.
 func (r *snapshot) ScanBack(prefix, before string, limit int) ([]projections.KeyRow, error) {
 	if err := r.refused[projections.StreamOf(prefix)]; err != nil {
 		return nil, err
@@ -95,8 +93,8 @@ func (r *snapshot) ScanBack(prefix, before string, limit int) ([]projections.Key
 	return page, r.note(err)
 }
 
-func (r *snapshot) Put(string, []byte) error { return errReadOnly }
-func (r *snapshot) Delete(string) error      { return errReadOnly }
+// Recall finds nothing: only a batch keeps values.
+func (*snapshot) Recall(string) (any, bool) { return nil, false }
 
 // note keeps the damage even if the reader swallows the error.
 func (r *snapshot) note(err error) error {
@@ -133,12 +131,12 @@ func readItem(item *badger.Item) (row []byte, sum uint64, err error) {
 	return unseal(key, sealed)
 }
 
-// scanRows is Rows.Scan on what txn sees.
+// scanRows is RowReader.Scan on what txn sees.
 func scanRows(txn *badger.Txn, prefix, after string, limit int) (page []projections.KeyRow, err error) {
 	return pageOf(txn, prefix, max(prefix, after), limit, false, func(key string) bool { return key > after })
 }
 
-// scanBack is Backwards.ScanBack on what txn sees.
+// scanBack is Snapshot.ScanBack on what txn sees.
 func scanBack(txn *badger.Txn, prefix, before string, limit int) (page []projections.KeyRow, err error) {
 	if before == "" {
 		before = prefix + "\xff" // behind all keys, which are ASCII

@@ -58,7 +58,7 @@ func applyFleet(rows Rows, r events.Recorded) error {
 	if first == 0 {
 		first = r.Seq
 	}
-	return putHot(rows, keyFleetHead, AsOf{Position: r.Seq, At: stamp(r), First: first})
+	return rows.Defer(keyFleetHead, AsOf{Position: r.Seq, At: stamp(r), First: first})
 }
 
 func applyFleetEvent(rows Rows, r events.Recorded) error {
@@ -159,7 +159,7 @@ func applyOnce(rows Rows, headKey string, r events.Recorded, apply func(Rows, ev
 	if err := apply(rows, r); err != nil {
 		return err
 	}
-	return putHot(rows, headKey, streamHead{Position: r.Seq})
+	return rows.Defer(headKey, streamHead{Position: r.Seq})
 }
 
 // stamp is the broker's time of r in the one form that rows keep.

@@ -11,15 +11,6 @@ type Changed struct {
 	Mailboxes []string // its mailbox's
 }
 
-// Changing is an optional interface of a store's Rows. It tells which seats' rows changed, so
-// that a reader that comes again need not read all of them.
-type Changing interface {
-	// ChangedSince names what was written since the mark of an earlier reader, and
-	// gives the mark of this one. It may name more than that. known is false where it
-	// cannot tell: then all are to be read.
-	ChangedSince(mark uint64) (changed Changed, now uint64, known bool)
-}
-
 // maxChanges bounds what Changes keeps, in written rows: some minutes of a busy
 // fleet. A new revision of a large company is more, and then all is read anew.
 const maxChanges = 1 << 14
@@ -103,11 +94,7 @@ func Reread[T any](all map[string]T, changed []string, read func(handle string) 
 	return nil
 }
 
-// ChangedSeats is what the rows say of it; where they say nothing it is not known.
+// ChangedSeats implements SeatReader.
 func (v View) ChangedSeats(since uint64) (changed Changed, mark uint64, known bool) {
-	rows, ok := v.rows.(Changing)
-	if !ok {
-		return Changed{}, 0, false
-	}
-	return rows.ChangedSince(since)
+	return v.rows.ChangedSince(since)
 }

@@ -7,18 +7,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
-// Unmarshaling is an optional interface of Rows that have a faster decoder than json.Unmarshal.
-type Unmarshaling interface {
-	Unmarshal(data []byte, row any) error
-}
-
-// Deferring is an optional interface of Rows that commit many events at once.
-type Deferring interface {
-	// Defer is Put and Remember for a row of at most MaxDeferred bytes, which the store encodes with Encode
-	// when it needs the bytes.
-	Defer(key string, row any)
-}
-
 // MaxDeferred bounds the encoding of a deferred row, in bytes.
 const MaxDeferred = 1 << 10
 
@@ -32,12 +20,10 @@ func Encode(key string, row any) ([]byte, error) {
 	return data, nil
 }
 
-// decode reads a row that came from rows, with their decoder if they have one.
-func decode[T any](rows Rows, kr KeyRow) (row T, err error) {
-	if fast, ok := rows.(Unmarshaling); ok {
-		if into := new(T); fast.Unmarshal(kr.Row, into) == nil {
-			return *into, nil
-		}
+// decode reads a row that came from rows.
+func decode[T any](rows RowReader, kr KeyRow) (row T, err error) {
+	if into := new(T); rows.Unmarshal(kr.Row, into) == nil {
+		return *into, nil
 	}
 	if err := json.Unmarshal(kr.Row, &row); err != nil {
 		return row, fmt.Errorf("row %s: %w", kr.Key, err)
@@ -46,12 +32,10 @@ func decode[T any](rows Rows, kr KeyRow) (row T, err error) {
 }
 
 // get reads the row under key into a T; the zero T where there is none.
-func get[T any](rows Rows, key string) (row T, found bool, err error) {
-	if memory, ok := rows.(Remembering); ok {
-		if value, ok := memory.Recall(key); ok {
-			if row, ok := value.(T); ok {
-				return row, true, nil
-			}
+func get[T any](rows RowReader, key string) (row T, found bool, err error) {
+	if value, ok := rows.Recall(key); ok {
+		if row, ok := value.(T); ok {
+			return row, true, nil
 		}
 	}
 	data, found, err := rows.Get(key)
@@ -74,30 +58,12 @@ func put(rows Rows, key string, row any) error {
 	if err := rows.Put(key, data); err != nil {
 		return err
 	}
-	if memory, ok := rows.(Remembering); ok {
-		memory.Remember(key, row)
-	}
+	rows.Remember(key, row)
 	return nil
 }
 
 // putNew is put for a key that has the position of the present event, and so cannot have a row yet.
 func putNew(rows Rows, key string, row any) error {
-	noteAbsent(rows, key)
-	return put(rows, key, row)
-}
-
-// noteAbsent tells rows that key never had a row.
-func noteAbsent(rows Rows, key string) {
-	if memory, ok := rows.(Remembering); ok {
-		memory.Absent(key)
-	}
-}
-
-// putHot is put for a row of at most MaxDeferred bytes that most events write.
-func putHot(rows Rows, key string, row any) error {
-	if later, ok := rows.(Deferring); ok {
-		later.Defer(key, row)
-		return nil
-	}
+	rows.Absent(key)
 	return put(rows, key, row)
 }

@@ -30,7 +30,7 @@ func applyCompany(rows Rows, r events.Recorded, e events.CompanyApplied) error {
 		}
 	}
 	for handle, listed := range roster {
-		noteAbsent(rows, keySeats+handle) // no seat's row is ever deleted
+		rows.Absent(keySeats + handle) // no seat's row is ever deleted
 		after := Seat{Handle: handle}
 		after.list(listed)
 		if err := putRoster(rows, Seat{}, after); err != nil {

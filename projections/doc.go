@@ -10,7 +10,7 @@
 // (design §3). Rows of an older SchemaVersion cannot be read: rebuild them.
 //
 // Concurrency. Nothing here is shared. A View is as safe, and as consistent, as
-// the Rows underneath; a store gives each reader a snapshot of its own.
+// the Snapshot underneath; a store gives each reader one of its own.
 //
 // Below this package, knowledge folds a seat's memory, and erasure has the state of a customer's erasure.
 package projections

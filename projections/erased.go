@@ -37,7 +37,7 @@ func foldErasure(rows Rows, r events.Recorded) error {
 }
 
 // withMask calls fn with the mask of the marks in rows, unless no erasure was ever asked for.
-func withMask(rows Rows, fn func(erasure.Mask)) error {
+func withMask(rows RowReader, fn func(erasure.Mask)) error {
 	_, found, err := rows.Get(keyErasureHead)
 	if !found {
 		return err

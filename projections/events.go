@@ -32,11 +32,10 @@ func indexEvent(rows Rows, r events.Recorded) error {
 		lists = append(lists, eventsOf("", node, name))
 	}
 	of, last := descending(r.Seq>>8), []byte{byte(r.Seq)}
-	batch, batched := rows.(batching)
 	for _, list := range lists {
 		key := list + of
-		if batched && batch.Committed()>>8 < r.Seq>>8 { // only this batch can have begun the row
-			batch.Absent(key)
+		if rows.Committed()>>8 < r.Seq>>8 { // only this batch can have begun the row
+			rows.Absent(key)
 		}
 
 		row, _, err := rows.Get(key)
@@ -115,11 +114,7 @@ func (v View) Events(f EventFilter, before uint64, limit int) (Page[uint64], err
 
 // EventsBehind implements EventReader.
 func (v View) EventsBehind(f EventFilter, after uint64, limit int) (Page[uint64], error) {
-	back, ok := v.rows.(Backwards)
-	if !ok {
-		return Page[uint64]{}, errors.New("these rows cannot be read backwards")
-	}
-	d := direction{scan: back.ScanBack, sooner: func(a, b uint64) bool { return a < b }, beyond: max(after, f.After)}
+	d := direction{scan: v.rows.ScanBack, sooner: func(a, b uint64) bool { return a < b }, beyond: max(after, f.After)}
 	if f.UpTo > 0 {
 		d.stop = f.UpTo + 1
 	}

@@ -26,7 +26,7 @@ func TestMemoryRows(t *testing.T) {
 		}
 		return err
 	}
-	rowstest.Contract(t, update, func(fn func(projections.Rows) error) error { return fn(rows) })
+	rowstest.Contract(t, update, func(fn func(projections.Snapshot) error) error { return fn(rows) })
 }
 
 // A seat's row after each kind of history: state, epoch, holder and end.

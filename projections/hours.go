@@ -22,7 +22,7 @@ func countTurn(rows Rows, c Completion, by int) error {
 	if n += by; n <= 0 {
 		return rows.Delete(key)
 	}
-	return putHot(rows, key, n)
+	return rows.Defer(key, n)
 }
 
 // TurnsInHour counts the turns that a seat completed in the hour of UTC that includes at. It reads one row.

@@ -218,7 +218,7 @@ func putSeat(rows Rows, before, after Seat) error {
 	sum.Seats += is.Seats - was.Seats
 	sum.Held += is.Held - was.Held
 	sum.Established += is.Established - was.Established
-	return putHot(rows, keyCounts, sum)
+	return rows.Defer(keyCounts, sum)
 }
 
 // moveHeld keeps the list of seats by holding node.
@@ -250,7 +250,7 @@ func addLoad(rows Rows, node string, by int) error {
 		return err
 	}
 	l.Held += by
-	return putHot(rows, keyLoad+node, l)
+	return rows.Defer(keyLoad+node, l)
 }
 
 func holdingNode(s Seat) string {

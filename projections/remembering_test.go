@@ -35,12 +35,14 @@ func (m *remembering) Remember(key string, row any) {
 	m.given, m.were = append(m.given, row), append(m.were, string(must(json.Marshal(row))))
 }
 
-func (m *remembering) Defer(key string, row any) {
+func (m *remembering) Defer(key string, row any) error {
 	data := must(projections.Encode(key, row))
 	if err := m.Put(key, data); err != nil || len(data) > projections.MaxDeferred {
 		m.t.Fatalf("%d bytes were deferred under %s: %v", len(data), key, err)
 	}
 	m.Remember(key, row)
+
+	return nil
 }
 
 func (m *remembering) Recall(key string) (any, bool) {

@@ -12,38 +12,45 @@ import (
 // formatVersion in package badgerstore. A store of another version is rebuilt, not migrated.
 const SchemaVersion = 10
 
-// Rows is the inside of one transaction of a store: it reads what it wrote.
-type Rows interface {
+// A RowReader reads the rows of a store.
+type RowReader interface {
 	Get(key string) (row []byte, found bool, err error)
-	Put(key string, row []byte) error
-	Delete(key string) error
 	// Scan returns at most limit rows whose key starts with prefix and comes
 	// after the key after ("" for the first), ascending by bytes.
 	Scan(prefix, after string, limit int) ([]KeyRow, error)
+	// Unmarshal is json.Unmarshal, or a faster decoder. A row that it refuses is left to json.Unmarshal.
+	Unmarshal(data []byte, row any) error
+	// Recall returns the value that a row was put as, if the store has kept it. Callers must not change it in place.
+	Recall(key string) (row any, ok bool)
 }
 
-// Backwards is what the Rows of readers implement as well.
-type Backwards interface {
+// Rows is the inside of one transaction of a store: it reads what it wrote. It may commit many events at once.
+type Rows interface {
+	RowReader
+	Put(key string, row []byte) error
+	Delete(key string) error
+	// Remember offers the value of a row that was just put, so that a fold that comes back to the row need not decode
+	// it. The store may keep it until something else writes the row.
+	Remember(key string, row any)
+	// Defer is Put and Remember for a row of at most MaxDeferred bytes that most events write. The store encodes it
+	// with Encode when it needs the bytes.
+	Defer(key string, row any) error
+	// Absent notes that no row under key was ever committed, so that no search for one is needed.
+	Absent(key string)
+	// Committed returns the position of the stream's newest event whose rows are committed, or any later one.
+	Committed() uint64
+}
+
+// A Snapshot has the rows of a store as they were at one moment.
+type Snapshot interface {
+	RowReader
 	// ScanBack returns at most limit rows whose key starts with prefix and comes
 	// before the key before ("" for the last), descending by bytes.
 	ScanBack(prefix, before string, limit int) ([]KeyRow, error)
-}
-
-// Remembering is an optional interface of Rows. It keeps the decoded values of rows until
-// something else writes the rows, so that a fold that comes back to a row need not decode it
-// again. Callers must not change a recalled value in place.
-type Remembering interface {
-	Remember(key string, row any)
-	Recall(key string) (row any, ok bool)
-	// Absent notes that there was never a row under key, so that no search for one is needed.
-	Absent(key string)
-}
-
-// batching is an optional interface of Rows that commit many events at once. Their Absent speaks only of what is committed.
-type batching interface {
-	Remembering
-	// Committed returns the position of the stream's newest event whose rows are committed.
-	Committed() uint64
+	// ChangedSince names what was written since the mark of an earlier reader, and
+	// gives the mark of this one. It may name more than that. known is false where it
+	// cannot tell: then all are to be read.
+	ChangedSince(mark uint64) (changed Changed, now uint64, known bool)
 }
 
 // KeyRow is one row under its key.
@@ -114,12 +121,12 @@ func ascending(n uint64) string {
 func descending(n uint64) string { return ascending(math.MaxUint64 - n) }
 
 // walk calls fn for each row under prefix after the key after, until it says stop.
-func walk(rows Rows, prefix, after string, fn func(KeyRow) (more bool, err error)) error {
+func walk(rows RowReader, prefix, after string, fn func(KeyRow) (more bool, err error)) error {
 	return walkBy(pageSize, rows, prefix, after, fn)
 }
 
 // walkBy is walk that reads so many rows at first.
-func walkBy(size int, rows Rows, prefix, after string, fn func(KeyRow) (more bool, err error)) error {
+func walkBy(size int, rows RowReader, prefix, after string, fn func(KeyRow) (more bool, err error)) error {
 	for ; ; size = pageSize {
 		page, err := rows.Scan(prefix, after, size)
 		if err != nil {

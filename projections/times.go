@@ -56,7 +56,7 @@ func stampTime(rows Rows, r events.Recorded) error {
 		}
 		left = nil
 	}
-	return putHot(rows, keyNewTimes, slices.Concat(left, []timeStamp{{At: at, Position: r.Seq}}))
+	return rows.Defer(keyNewTimes, slices.Concat(left, []timeStamp{{At: at, Position: r.Seq}}))
 }
 
 // stampsBefore is the part of a page that is stamped before that time.
@@ -84,7 +84,7 @@ func timeOf(t time.Time) uint64 {
 
 // positionAt is the position of the last event stamped at or before t, 0 when
 // every event is stamped later.
-func positionAt(rows Rows, t time.Time) (uint64, error) {
+func positionAt(rows RowReader, t time.Time) (uint64, error) {
 	after := timeOf(t) + 1
 	page, _, err := get[[]timeStamp](rows, keyNewTimes)
 	if err != nil {

@@ -1,7 +1,6 @@
 package projections
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -60,17 +59,13 @@ func turnKeys(c Completion) (keys []string) {
 
 // Turns lists one completion of each turn, newest first, before that position in WORK; 0 starts at the newest.
 func (v View) Turns(f TurnFilter, before uint64, limit int) (page Page[Completion], err error) {
-	back, ok := v.rows.(Backwards)
-	if !ok {
-		return page, errors.New("these rows cannot be read backwards")
-	}
 	limit = min(max(limit, 1), MaxPage)
 	var from string
 	if before > 0 {
 		from = f.prefix() + ascending(before)
 	}
 	for {
-		index, err := back.ScanBack(f.prefix(), from, limit+1)
+		index, err := v.rows.ScanBack(f.prefix(), from, limit+1)
 		if err != nil || len(index) == 0 {
 			return page, err
 		}
@@ -137,6 +132,6 @@ func (v View) indexedCompletion(kr KeyRow) (c Completion, err error) {
 	if c, _, err = get[Completion](v.rows, keyDone+id); err != nil {
 		return c, err
 	}
-	c.Skipped, err = v.skipped(c)
+	c.Skipped, err = skipped(v.rows, c)
 	return c, err
 }

@@ -8,12 +8,12 @@ import (
 )
 
 // View answers every reader interface from rows alone.
-type View struct{ rows Rows }
+type View struct{ rows Snapshot }
 
 var _ Reader = View{}
 
 // NewView reads from rows, which must stay as they are while it is used.
-func NewView(rows Rows) View { return View{rows} }
+func NewView(rows Snapshot) View { return View{rows} }
 
 // AsOf tells how far FLEET was read.
 func (v View) AsOf() (AsOf, error) {
@@ -133,11 +133,16 @@ func (v View) Mailboxes(after string, limit int) (Page[Mailbox], error) {
 
 // Completion reads the record of one event.
 func (v View) Completion(handle, eventID string) (Completion, bool, error) {
-	c, found, err := get[Completion](v.rows, keyDone+doneID(handle, eventID))
+	return CompletionIn(v.rows, handle, eventID)
+}
+
+// CompletionIn is View.Completion for rows that need not be committed.
+func CompletionIn(rows RowReader, handle, eventID string) (Completion, bool, error) {
+	c, found, err := get[Completion](rows, keyDone+doneID(handle, eventID))
 	if err != nil || !found {
 		return Completion{}, false, err
 	}
-	c.Skipped, err = v.skipped(c)
+	c.Skipped, err = skipped(rows, c)
 	return c, err == nil, err
 }
 
@@ -149,8 +154,8 @@ func (v View) Completed(handle, eventID string) (bool, error) {
 
 // skipped reads FLEET, whose copy may be out of service while WORK's is sound:
 // the completion counts more than this remark on it.
-func (v View) skipped(c Completion) (bool, error) {
-	skips, err := v.Skips(c.Handle)
+func skipped(rows RowReader, c Completion) (bool, error) {
+	skips, _, err := get[[]Skip](rows, keySkips+c.Handle)
 	if errors.Is(err, ErrNotServed) {
 		return false, nil
 	}
@@ -172,7 +177,7 @@ func afterPosition(before uint64) string {
 
 // collect fills a page with the wanted rows whose key is prefix and something
 // that starts with within and comes after after.
-func collect[T any](rows Rows, prefix, within, after string, limit int, read func(KeyRow) (T, bool, error)) (Page[T], error) {
+func collect[T any](rows RowReader, prefix, within, after string, limit int, read func(KeyRow) (T, bool, error)) (Page[T], error) {
 	limit = min(max(limit, 0), MaxPage)
 	if after != "" {
 		after = prefix + after

@@ -10,7 +10,7 @@ import (
 // Contract runs every rule of projections.Rows against a store. update runs fn
 // in one write transaction and keeps what it did only if fn returned nil; read
 // runs fn on a snapshot. The store is fresh.
-func Contract(t *testing.T, update, read func(fn func(projections.Rows) error) error) {
+func Contract(t *testing.T, update func(func(projections.Rows) error) error, read func(func(projections.Snapshot) error) error) {
 	t.Helper()
 	do := func(what string, err error) {
 		t.Helper()
@@ -18,7 +18,7 @@ func Contract(t *testing.T, update, read func(fn func(projections.Rows) error) e
 			t.Fatalf("%s: %v", what, err)
 		}
 	}
-	keys := func(r projections.Rows, prefix, after string, limit int) string {
+	keys := func(r projections.RowReader, prefix, after string, limit int) string {
 		t.Helper()
 		page, err := r.Scan(prefix, after, limit)
 		do("scan", err)
@@ -71,7 +71,7 @@ func Contract(t *testing.T, update, read func(fn func(projections.Rows) error) e
 	}); err == nil {
 		t.Error("a transaction that failed reported success")
 	}
-	do("read", read(func(r projections.Rows) error {
+	do("read", read(func(r projections.Snapshot) error {
 		expect("a failed transaction leaves nothing", keys(r, "f/x/", "", 10), "f/x/b=new f/x/bb=mid f/x/c=x/c ")
 		row, found, err := r.Get("f/x/b")
 		if string(row) != "new" || !found || err != nil {
@@ -79,7 +79,7 @@ func Contract(t *testing.T, update, read func(fn func(projections.Rows) error) e
 		}
 		expect("the end of the keys", keys(r, "f/y", "", 10), "f/y=y ")
 		back := func(before string, limit int) string {
-			page, err := r.(projections.Backwards).ScanBack("f/x/", before, limit)
+			page, err := r.ScanBack("f/x/", before, limit)
 			do("scan back", err)
 			s := ""
 			for _, kr := range page {

@@ -4,7 +4,9 @@ package rowstest
 
 import (
 	"bytes"
+	"encoding/json"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -15,8 +17,8 @@ import (
 type Memory map[string][]byte
 
 var (
-	_ projections.Rows      = Memory{}
-	_ projections.Backwards = Memory{}
+	_ projections.Rows     = Memory{}
+	_ projections.Snapshot = Memory{}
 )
 
 // Get returns a copy, so that no caller changes a row behind Put's back.
@@ -29,6 +31,36 @@ func (m Memory) Get(key string) ([]byte, bool, error) {
 func (m Memory) Put(key string, row []byte) error {
 	m[key] = bytes.Clone(row)
 	return nil
+}
+
+// Defer encodes the row at once.
+func (m Memory) Defer(key string, row any) error {
+	data, err := projections.Encode(key, row)
+	if err != nil {
+		return err
+	}
+
+	return m.Put(key, data)
+}
+
+// Unmarshal is json.Unmarshal.
+func (Memory) Unmarshal(data []byte, row any) error { return json.Unmarshal(data, row) }
+
+// Remember keeps nothing.
+func (Memory) Remember(string, any) {}
+
+// Recall finds nothing.
+func (Memory) Recall(string) (any, bool) { return nil, false }
+
+// Absent does nothing.
+func (Memory) Absent(string) {}
+
+// Committed covers all events, because each write takes effect at once.
+func (Memory) Committed() uint64 { return math.MaxUint64 }
+
+// ChangedSince never knows.
+func (Memory) ChangedSince(uint64) (_ projections.Changed, now uint64, known bool) {
+	return projections.Changed{}, 0, false
 }
 
 // Delete removes the row under key, if there is one.
