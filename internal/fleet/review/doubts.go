@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // A doubt says what follows from a check that gave no result. Of several doubts, the greatest counts.
@@ -18,13 +17,9 @@ const (
 	lastingDoubt              // no review can find out
 )
 
-// doubt returns what follows if the answer lacks a result. A node of a release without reviews holds up no file, so that a
-// fleet can be changed during its upgrade.
+// doubt returns what follows if the answer lacks a result.
 func (a Answer) doubt() doubt {
-	switch {
-	case errcode.Is(a.Err, errcode.UnknownCommand):
-		return noDoubt
-	case errors.Is(a.Err, errTooLarge):
+	if errors.Is(a.Err, errTooLarge) {
 		return lastingDoubt
 	}
 

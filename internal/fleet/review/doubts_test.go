@@ -49,8 +49,6 @@ func TestUncheckedChangesThatCouldStopASeat(t *testing.T) {
 		"unrelated secret": {"{k: k}", "{k: k, l: l}", slowServer, "apply"},
 		"changed server":   {"[serve]", "[serve2]", slowServer, "apply"},
 		"server's secret":  {"{k: k}", "{k: other}", slowServer, "apply"},
-		"older, entry":     {"title: Desk", typo, older, "apply"},
-		"older, server":    {"[serve]", "[serve2]", older, "apply"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			after := parse(t, strings.Replace(inForce, c.from, c.to, 1))

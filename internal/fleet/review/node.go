@@ -9,7 +9,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 const (
@@ -53,8 +52,6 @@ func (a Answer) whySilent() string {
 		return "did not finish its check in time"
 	case errors.Is(a.Err, errTooLarge):
 		return "was not asked, because " + a.Err.Error()
-	case errcode.Is(a.Err, errcode.UnknownCommand):
-		return "runs an older release, which cannot answer"
 	}
 
 	return "did not answer (" + a.Err.Error() + ")"

@@ -11,7 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/review"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -61,33 +60,25 @@ func want(t *testing.T, kind string, found company.Problems, text string) {
 	}
 }
 
-var older = review.Answer{Err: errcode.New(errcode.UnknownCommand, "unknown")}
-
 func TestEntriesMustMatchATool(t *testing.T) {
 	for name, c := range map[string]struct {
 		keys, from, to   string
-		olderHolder      bool
 		stops, unchecked string
 	}{
-		"all match":          {keys: "approve: [send, mcp__order, 'api__ref*']"},
-		"rule":               {keys: "rules: [{tool: mcp__ordr, then: deny}]", stops: "did you mean mcp__order?"},
-		"binding":            {keys: "bind: {api__refnd: {who: requester.user}}", stops: "did you mean api__refund?"},
-		"pattern":            {keys: "approve: ['api__x*']", stops: "api__x*"},
-		"no such server":     {keys: "approve: [other__order]", stops: "other__order"},
-		"renamed operation":  {keys: "approve: [api__refund]", from: "{refund:", to: "{repay:", stops: "api__refund"},
-		"another timeout":    {keys: "approve: [mcp__new]", from: "[serve]", to: "[serve], timeout: 9s", stops: "mcp__new"},
-		"another program":    {keys: "approve: [mcp__new]", from: "[serve]", to: "[serve2]", stops: "cannot be checked", unchecked: `"mcp__new" matches a tool`},
-		"tool may be gone":   {keys: "approve: [mcp__order]", from: "[serve]", to: "[serve2]", stops: "cannot be checked", unchecked: `"mcp__order" matches a tool`},
-		"server may fail":    {from: "[serve]", to: "[serve2]", unchecked: "mcp works"},
-		"older holder, MCP":  {keys: "approve: [mcp__ordr]", olderHolder: true, unchecked: "the holder, node a, runs an older release"},
-		"older holder, REST": {keys: "approve: [api__refnd]", olderHolder: true, stops: "api__refnd", unchecked: "older release"},
+		"all match":         {keys: "approve: [send, mcp__order, 'api__ref*']"},
+		"rule":              {keys: "rules: [{tool: mcp__ordr, then: deny}]", stops: "did you mean mcp__order?"},
+		"binding":           {keys: "bind: {api__refnd: {who: requester.user}}", stops: "did you mean api__refund?"},
+		"pattern":           {keys: "approve: ['api__x*']", stops: "api__x*"},
+		"no such server":    {keys: "approve: [other__order]", stops: "other__order"},
+		"renamed operation": {keys: "approve: [api__refund]", from: "{refund:", to: "{repay:", stops: "api__refund"},
+		"another timeout":   {keys: "approve: [mcp__new]", from: "[serve]", to: "[serve], timeout: 9s", stops: "mcp__new"},
+		"another program":   {keys: "approve: [mcp__new]", from: "[serve]", to: "[serve2]", stops: "cannot be checked", unchecked: `"mcp__new" matches a tool`},
+		"tool may be gone":  {keys: "approve: [mcp__order]", from: "[serve]", to: "[serve2]", stops: "cannot be checked", unchecked: `"mcp__order" matches a tool`},
+		"server may fail":   {from: "[serve]", to: "[serve2]", unchecked: "mcp works"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			document := strings.Replace(shop(c.keys), c.from, c.to, 1)
 			answer := holderSays(t, document, func(context.Context, company.Role) error { return nil })
-			if c.olderHolder {
-				answer = older
-			}
 
 			var r review.Report
 			seat := review.Seat{Before: parse(t, shop("")).Roles[0], After: parse(t, document).Roles[0], Holder: "a", Runs: true, Nodes: []string{"a"}}
@@ -99,7 +90,7 @@ func TestEntriesMustMatchATool(t *testing.T) {
 }
 
 func TestASeatStopsOnlyIfAllItsNodesSaySo(t *testing.T) {
-	answers := map[string]review.Answer{"older": older, "silent": {Err: errors.New("timeout")}}
+	answers := map[string]review.Answer{"silent": {Err: errors.New("timeout")}}
 	synctest.Test(t, func(t *testing.T) {
 		answers["able"] = holderSays(t, shop(""), func(context.Context, company.Role) error { return nil })
 		answers["lacking"] = holderSays(t, shop(""), func(context.Context, company.Role) error { return errors.New("no secret") })
@@ -110,12 +101,11 @@ func TestASeatStopsOnlyIfAllItsNodesSaySo(t *testing.T) {
 	})
 
 	for nodes, c := range map[string]struct{ fails, unchecked string }{
-		"":                   {fails: "placement"},
-		"lacking":            {fails: "on node lacking: no secret"},
-		"lacking older able": {},
-		"lacking older":      {unchecked: "older release"},
-		"lacking silent":     {unchecked: "did not answer"},
-		"slow":               {unchecked: "in time"},
+		"":                    {fails: "placement"},
+		"lacking":             {fails: "on node lacking: no secret"},
+		"lacking silent able": {},
+		"lacking silent":      {unchecked: "did not answer"},
+		"slow":                {unchecked: "in time"},
 	} {
 		t.Run(nodes, func(t *testing.T) {
 			var idle, running review.Report
@@ -343,7 +333,7 @@ func TestNewSecretsOfChannels(t *testing.T) {
 			{inForce: present, file: absent, stops: path},
 			{inForce: absent, file: absent},
 			{inForce: absent, file: present},
-			{inForce: present, file: absent, askErr: older.Err, unchecked: path},
+			{inForce: present, file: absent, askErr: errors.New("timeout"), unchecked: path},
 		} {
 			reviewer := review.Reviewer{
 				CatchUp:  func(context.Context) error { return nil },

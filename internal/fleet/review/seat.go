@@ -151,10 +151,6 @@ func (r *Report) checkTools(s Seat, holder Answer) (d doubt) {
 		r.cannotRun(s, fmt.Sprintf("%q in its rules, bind or approve matches no tool", entry), fix)
 	}
 
-	if holder.doubt() == noDoubt {
-		return noDoubt
-	}
-
 	return d
 }
 
