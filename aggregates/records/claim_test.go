@@ -58,8 +58,8 @@ func TestRepeatedClaim(t *testing.T) {
 	}
 }
 
-// Earlier builds keep the claiming operation when a task changes hands, and answer its repeat with the task.
-func TestRepeatedClaimBesideAnEarlierBuild(t *testing.T) {
+// Earlier builds kept the claiming operation when a task changed hands.
+func TestRepeatedClaimOfATaskThatAnEarlierBuildStored(t *testing.T) {
 	claim := claimFor("ann", "claim")
 	for _, state := range []string{records.Open, records.Done} {
 		r, c := openTask(), records.NewCatalog()
@@ -68,11 +68,8 @@ func TestRepeatedClaimBesideAnEarlierBuild(t *testing.T) {
 		if _, _, err := records.Decide(r, claim, records.Situation{}); err == nil || c.ClaimedBy(claim.Op, "ann") != "" {
 			t.Errorf("ann's claim holds a task that is %s for ben", state)
 		}
-		if _, err := records.OwnClaim(claim, records.Show(r, true)); !errcode.Is(err, errcode.TaskTaken) {
-			t.Errorf("with an id: got %v, want TASK_TAKEN", err)
-		}
-		if res, err := records.OwnClaim(records.Request{Owner: claim.Owner}, records.Show(r, true)); err != nil || res.Task != nil {
-			t.Errorf("without an id: got %+v, %v; want no task", res.Task, err)
+		if res := records.OwnClaim(claim, records.Show(r, true)); res.Task != nil {
+			t.Errorf("got %+v, want no task", res.Task)
 		}
 	}
 }

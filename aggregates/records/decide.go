@@ -157,17 +157,14 @@ func claimLapsed(id, owner string) error {
 	return errcode.New(errcode.TaskTaken, "task %s is no longer yours: since this call claimed it, it has passed to %s; do not work on it", id, cmp.Or(owner, "nobody"))
 }
 
-// OwnClaim returns the result of a claim, unless its task is not the claimant's. A copy of an earlier build answers a
-// repeated claim with the task, whoever has it by now.
-func OwnClaim(q Request, res Result) (Result, error) {
-	t := res.Task
-	if t == nil || valueOr(t.Owner, "") == *q.Owner {
-		return res, nil
+// OwnClaim returns the result of a claim without an id, less a task that is not the claimant's. A repeated claim reads
+// the task that it got before, which may just have changed hands.
+func OwnClaim(q Request, res Result) Result {
+	if res.Task != nil && valueOr(res.Task.Owner, "") != *q.Owner {
+		res.Task = nil
 	}
-	if res.Task = nil; q.ID == "" {
-		return res, nil
-	}
-	return res, claimLapsed(t.ID, valueOr(t.Owner, ""))
+
+	return res
 }
 
 // checkClaim says why a new claim cannot take the task.

@@ -119,8 +119,7 @@ type Request struct {
 	Synced bool     `json:"synced,omitempty"`
 	Within []string `json:"within,omitempty"`
 
-	// Earlier has the turns before the mail that passages are chosen for, the oldest first. It is never stored. A copy of
-	// an older release ignores it, and chooses by Query alone.
+	// Earlier has the turns before the mail that passages are chosen for, the oldest first. It is never stored.
 	Earlier []Exchange `json:"earlier,omitempty"`
 
 	Label  string `json:"label,omitempty"`

@@ -32,16 +32,17 @@ type claimState struct {
 // unsettledClaim is a claim that may still be stored.
 type unsettledClaim struct{ op, task string }
 
-func (s *Service) claim(ctx context.Context, q records.Request) (res records.Result, err error) {
-	if q.ID == "" {
-		res, err = s.claimNext(ctx, q)
-	} else {
-		res, err = s.route(ctx, q)
+func (s *Service) claim(ctx context.Context, q records.Request) (records.Result, error) {
+	if q.ID != "" {
+		return s.route(ctx, q)
 	}
+
+	res, err := s.claimNext(ctx, q)
 	if err != nil {
 		return res, err
 	}
-	return records.OwnClaim(q, res)
+
+	return records.OwnClaim(q, res), nil
 }
 
 // claimNext claims any ready task. The asker picks the candidates, not the copy: a copy that timed out may still
