@@ -48,7 +48,7 @@ type CallAttested struct {
 	Approval  Approval        `json:"approval,omitzero"`
 	Arguments json.RawMessage `json:"arguments,omitempty"` // an object with those that archive.keep names
 	Version   string          `json:"version,omitempty"`   // of the program or service that asked for the call, if it had reported one
-	// Origins are keyed digests that name the mail which caused the call, also across jobs and seats. Release 0.5.0 writes none.
+	// Origins are keyed digests that name the mail which caused the call, also across jobs and seats. Release 0.5.0 wrote none.
 	Origins []string `json:"origins,omitempty"`
 	Kept
 }

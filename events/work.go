@@ -34,7 +34,7 @@ type TurnCompleted struct {
 	// AlsoAnswered are the second keys of chat messages that the reply answers too (K2). Each gets a record of its own.
 	AlsoAnswered []string `json:"-"`
 	// Unanswered: the node let go of the seat before MAIL took the answers to the questions behind the turn. The
-	// successor sends them from this record. Older builds ignore this, and send none.
+	// successor sends them from this record.
 	Unanswered bool `json:"unanswered,omitempty"`
 	// Next is the id of the mail that continues the work, if the turn asked a seat or suspended on a job.
 	Next string `json:"next,omitempty"`

@@ -136,8 +136,7 @@ func repositoryOf(role company.Role) *events.RepositorySpec {
 	return role.Sandbox.Repository
 }
 
-// A marker is the last two lines of each comment that a seat writes. Release 0.5.0 writes and reads only the last, and lets no
-// text of a post begin as either does.
+// A marker is the last two lines of each comment that a seat writes. The comments of release 0.5.0 have only the last.
 type marker struct {
 	seat  string
 	post  string // its Key

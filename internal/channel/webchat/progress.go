@@ -67,7 +67,7 @@ func (p progress) end(message string, c projections.Completion) (_ progress, sho
 	text, _ := outcome.Text(c.Reply)
 	switch ended := outcome.Of(c); {
 	case !expected: // a post has told already
-	case ended == outcome.Stopped: // a page of an earlier release would show nothing for a new state
+	case ended == outcome.Stopped: // no state of its own, since a page shows nothing for one that it does not know
 		return p, event{"status", map[string]any{"state": stateFailed, "stopped": true}}
 	case ended != outcome.Done:
 		return p, status(stateFailed)

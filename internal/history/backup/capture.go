@@ -72,7 +72,7 @@ func (c *capture) findInstant(ctx context.Context) error {
 			return err
 		}
 	}
-	return errcode.New(errcode.BackupBusy, "the fleet kept writing through %d tries to capture one instant; try again when no seats move, and upgrade nodes of older builds, which do not pause for a backup", maxRounds)
+	return errcode.New(errcode.BackupBusy, "the fleet kept writing through %d tries to capture one instant; try again when no seats move", maxRounds)
 }
 
 // cut marks every stream, MAIL last, and copies up to those markers.

@@ -33,7 +33,7 @@ type Work struct {
 	Mail []string
 	// Baggage is that of this mail. Its chain names mail from a colleague, whose id changes if a model rewords it.
 	Baggage []events.Baggage
-	// Key is the work key as it is attested. Release 0.5.0 names the work of a call by nothing else.
+	// Key is the work key as it is attested. The attestations of release 0.5.0 name the work of a call by nothing else.
 	Key string
 	// Began is the time of the oldest mail.
 	Began time.Time

@@ -18,7 +18,7 @@ const chunkTimeout = 30 * time.Second
 // A File is something that a launch's keeper stores for the seat's holder. The command cannot write it.
 type File string
 
-// The files of a launch. A node below feature level 6 answers every request with the bundle.
+// The files of a launch.
 const (
 	BundleFile File = ""
 	// StepsFile has one events.TurnStep in each line, without secrets and with rising numbers. It only grows, and its last
