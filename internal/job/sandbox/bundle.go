@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
+	"github.com/seat-tenure/tenure/internal/lib/durable"
 )
 
 const (
@@ -38,7 +39,7 @@ func (k *keeper) keepBundle(dir string) error {
 		return errBundleTooLarge
 	}
 
-	return storeFile(filepath.Join(dir, bundleFile), data)
+	return durable.WriteFile(filepath.Join(dir, bundleFile), data)
 }
 
 // Bundle fetches the commits of a launch that has exited from its host. It is empty if the command has made none. A host that is

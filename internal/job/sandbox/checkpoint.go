@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
+	"github.com/seat-tenure/tenure/internal/lib/durable"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
@@ -73,7 +74,7 @@ func (t *taker) copy(digest string) {
 	if len(data) == 0 || fmt.Sprintf("%x", sha256.Sum256(data)) != digest {
 		return
 	}
-	if err := storeFile(filepath.Join(t.dir, fileNames[CheckpointFile]), data); err != nil {
+	if err := durable.WriteFile(filepath.Join(t.dir, fileNames[CheckpointFile]), data); err != nil {
 		t.state.Skipped = prefix("the sandbox's node cannot store the checkpoint: "+err.Error(), maxWhy)
 		return
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
+	"github.com/seat-tenure/tenure/internal/lib/durable"
 	"github.com/seat-tenure/tenure/internal/lib/platform"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
@@ -341,21 +342,7 @@ func storeJSON(path string, v any) error {
 		return err
 	}
 
-	return storeFile(path, data)
-}
-
-// storeFile replaces a file atomically, and so that a power failure leaves no partial file.
-func storeFile(path string, data []byte) error {
-	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-
-	_, err = f.Write(data)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
+	return durable.WriteFile(path, data)
 }
 
 // loadJSON leaves v as it is if the file does not exist.

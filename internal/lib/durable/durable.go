@@ -3,30 +3,49 @@ package durable
 
 import (
 	"errors"
+	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 )
 
-// WriteFile writes a file aside and renames it, so that a crash leaves all or none. After a power cut a file that was
-// renamed before its content was on the disk would be empty.
+// Unfinished ends the name of the file that a crash in WriteFile may leave.
+const Unfinished = ".new"
+
+// WriteFile is Replace for a file that has one writer at a time. Only its owner can read it.
 func WriteFile(path string, content []byte) error {
-	file, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	aside, err := os.OpenFile(path+Unfinished, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
 
-	_, err = file.Write(content)
-	if err == nil {
-		err = file.Sync()
-	}
-	if err := errors.Join(err, file.Close()); err != nil {
+	return Replace(path, aside, func(w io.Writer) error {
+		_, err := w.Write(content)
 		return err
+	})
+}
+
+// Replace fills aside, an empty file in the folder of path, and renames it, so that a crash leaves all or none. It closes
+// aside, and removes it after a failure.
+func Replace(path string, aside *os.File, write func(io.Writer) error) error {
+	err := write(aside)
+	if err == nil {
+		err = aside.Sync() // or a power cut could leave an empty file under the name
 	}
-	if err := os.Rename(path+".new", path); err != nil {
+	err = errors.Join(err, aside.Close())
+	if err == nil {
+		err = os.Rename(aside.Name(), path)
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(aside.Name()))
+	}
+
+	// A folder that may be written to and not read cannot be flushed. The file has its name all the same.
+	if err := Sync(filepath.Dir(path)); !errors.Is(err, fs.ErrPermission) {
 		return err
 	}
 
-	return Sync(filepath.Dir(path))
+	return nil
 }
 
 // Sync flushes a file, or the names in a directory.

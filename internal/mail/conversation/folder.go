@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/seat-tenure/tenure/internal/lib/durable"
 )
 
 // folder has the files of an index.
@@ -23,7 +25,7 @@ type folder interface {
 	remove(name string) error
 }
 
-const unfinished = ".new"
+const unfinished = durable.Unfinished
 
 // onDisk is the path of a directory, which is made when it is first written.
 type onDisk string
@@ -73,20 +75,10 @@ func (d onDisk) add(name string, data []byte, sync bool) error {
 }
 
 func (d onDisk) replace(name string, data []byte) error {
-	if err := d.remove(name + unfinished); err != nil {
+	if err := os.MkdirAll(string(d), 0o700); err != nil {
 		return err
 	}
-	if err := d.add(name+unfinished, data, true); err != nil {
-		return errors.Join(err, d.remove(name+unfinished))
-	}
-	if err := os.Rename(d.path(name+unfinished), d.path(name)); err != nil {
-		return err
-	}
-	dir, err := os.Open(string(d))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return durable.WriteFile(d.path(name), data)
 }
 
 func (d onDisk) remove(name string) error { return unlessMissing(os.Remove(d.path(name))) }
