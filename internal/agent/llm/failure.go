@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/agent/llm/answer"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/retryafter"
 )
 
 // ErrContextLength matches the error of a request that is too large for the model. A shorter one may succeed.
@@ -199,24 +200,12 @@ const maxRetryAfter = 32 * 24 * time.Hour
 
 // retryAfter returns how long a response asks the client to wait, or 0.
 func retryAfter(h http.Header) time.Duration {
-	number := func(key string, unit time.Duration) time.Duration {
-		if n, _ := strconv.ParseFloat(h.Get(key), 64); n > 0 {
-			return time.Duration(min(n*float64(unit), float64(maxRetryAfter)))
-		}
-		return 0
+	if wait, _ := retryafter.Number(h.Get("Retry-After-Ms"), time.Millisecond, maxRetryAfter); wait > 0 {
+		return wait
 	}
-	if d := cmp.Or(number("Retry-After-Ms", time.Millisecond), number("Retry-After", time.Second)); d > 0 {
-		return d
-	}
-	until, err := http.ParseTime(h.Get("Retry-After"))
-	if err != nil {
-		return 0
-	}
-	now, err := http.ParseTime(h.Get("Date")) // the date is by the server's clock
-	if err != nil {
-		now = time.Now()
-	}
-	return min(max(0, until.Sub(now)), maxRetryAfter)
+	wait, _ := retryafter.Parse(h, time.Now(), maxRetryAfter)
+
+	return wait
 }
 
 // refused classifies an answer without a result.

@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/lib/retryafter"
 	"github.com/seat-tenure/tenure/internal/lib/units"
 )
 
@@ -193,12 +194,8 @@ func refusal(to string, resp *http.Response) error {
 	case class == 3:
 		return fmt.Errorf("%w; redirects are not followed, so write the final url into the company file", err)
 	}
-	after := resp.Header.Get("Retry-After")
-	if seconds, bad := strconv.ParseUint(after, 10, 32); bad == nil {
-		return channel.RetryAfter(err, min(time.Duration(seconds)*time.Second, maxRetryAfter))
-	}
-	if at, bad := http.ParseTime(after); bad == nil {
-		return channel.RetryAfter(err, min(time.Until(at), maxRetryAfter))
+	if wait, ok := retryafter.Parse(resp.Header, time.Now(), maxRetryAfter); ok {
+		return channel.RetryAfter(err, wait)
 	}
 	return err
 }

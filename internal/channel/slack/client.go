@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/http"
 	"net/url"
@@ -21,6 +22,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/lib/retryafter"
 )
 
 const (
@@ -99,8 +101,8 @@ func (c strictClient) Do(req *http.Request) (*http.Response, error) {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode == http.StatusTooManyRequests {
-		seconds, _ := strconv.ParseUint(resp.Header.Get("Retry-After"), 10, 16) // without one, the caller backs off
-		return nil, &slackgo.RateLimitedError{RetryAfter: time.Duration(seconds) * time.Second}
+		wait, _ := retryafter.Parse(resp.Header, time.Now(), math.MaxUint16*time.Second) // without one, the caller backs off
+		return nil, &slackgo.RateLimitedError{RetryAfter: wait}
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse))
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/time/rate"
 
+	"github.com/seat-tenure/tenure/internal/lib/retryafter"
 	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
 
@@ -70,8 +71,8 @@ func limitedFor(status int, h http.Header, message string, now time.Time) time.D
 		return 0
 	}
 	bounded := func(d time.Duration) time.Duration { return min(max(d, 0), maxLimited) + time.Second }
-	if seconds, err := strconv.ParseInt(h.Get("Retry-After"), 10, 32); err == nil {
-		return bounded(time.Duration(seconds) * time.Second)
+	if wait, ok := retryafter.Parse(h, now, maxLimited); ok {
+		return bounded(wait)
 	}
 
 	if date, err := http.ParseTime(h.Get("Date")); err == nil { // the reset is on the forge's clock
