@@ -12,11 +12,9 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/seat-tenure/tenure/test/bench/brokers"
@@ -43,19 +41,13 @@ func main() {
 	only := flag.String("only", "", "suites to run, by comma: leases, renew, takeover, rebuild, move, nodes, cold, version; all when empty. With -base: restart, serial or version")
 	base := flag.String("base", "", "measure this build against that of the commit, or the program at this absolute path, and nothing else")
 	short := flag.Bool("short", false, "small sizes and few rounds: whether it runs, not how fast")
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	err := error(nil)
-	if *base != "" {
-		err = compare(ctx, *base, *only, *short)
-	} else {
-		err = run(ctx, *out, *only, *short)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "bench:", err)
-		os.Exit(1)
-	}
+
+	measure.Main("bench", func(ctx context.Context) error {
+		if *base != "" {
+			return compare(ctx, *base, *only, *short)
+		}
+		return run(ctx, *out, *only, *short)
+	})
 }
 
 func run(ctx context.Context, out, only string, short bool) error {

@@ -11,10 +11,6 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
-	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/seat-tenure/tenure/test/bench/measure"
@@ -44,18 +40,14 @@ var ws = flag.String("service", "", "absolute path of node_modules with ws: comp
 
 func main() {
 	suite.Flags(flag.CommandLine)
-	flag.Parse()
-	if *ws != "" {
-		suite.Name = "service" // so that the program's figures do not replace those that were taken beside Restate
-		suite.WithoutRestate = true
-	}
+	measure.Main("conversations", func(ctx context.Context) error {
+		if *ws != "" {
+			suite.Name = "service" // so that the program's figures do not replace those that were taken beside Restate
+			suite.WithoutRestate = true
+		}
 
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := suite.Compare(ctx, contenders); err != nil {
-		fmt.Fprintln(os.Stderr, "conversations:", err)
-		os.Exit(1)
-	}
+		return suite.Compare(ctx, contenders)
+	})
 }
 
 func contenders(program, profiles, restate string) []nodes.System {

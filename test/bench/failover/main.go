@@ -9,13 +9,11 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/seat-tenure/tenure/test/bench/measure"
@@ -52,13 +50,7 @@ var goals = map[string]float64{
 }
 
 func main() {
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "failover:", err)
-		os.Exit(1)
-	}
+	measure.Main("failover", run)
 }
 
 // delays are those of the networks. Their scenarios mostly wait, so one of each runs at a time.

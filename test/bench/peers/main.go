@@ -16,8 +16,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/seat-tenure/tenure/test/bench/brokers"
@@ -36,19 +34,13 @@ func main() {
 	out := flag.String("out", "", "file to write the figures to, as JSON; figures of suites that are not run stay in it")
 	only := flag.String("only", "", "the suite to run: mail, leases, or etcd (the leases of one server with fsync); all when empty")
 	short := flag.Bool("short", false, "few rounds: whether it runs, not how fast")
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	err := error(nil)
-	if flag.Arg(0) == serveQueue {
-		err = nodes.ServeJetStream(ctx)
-	} else {
-		err = run(ctx, *out, *only, *short)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "peers:", err)
-		os.Exit(1)
-	}
+
+	measure.Main("peers", func(ctx context.Context) error {
+		if flag.Arg(0) == serveQueue {
+			return nodes.ServeJetStream(ctx)
+		}
+		return run(ctx, *out, *only, *short)
+	})
 }
 
 func run(ctx context.Context, out, only string, short bool) error {

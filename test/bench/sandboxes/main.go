@@ -9,8 +9,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/seat-tenure/tenure/test/bench/measure"
@@ -26,13 +24,7 @@ var (
 )
 
 func main() {
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "sandboxes:", err)
-		os.Exit(1)
-	}
+	measure.Main("sandboxes", run)
 }
 
 func run(ctx context.Context) error {

@@ -9,9 +9,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/seat-tenure/tenure/test/bench/measure"
@@ -25,13 +23,7 @@ var suite = nodes.Suite{
 
 func main() {
 	suite.Flags(flag.CommandLine)
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "sdk:", err)
-		os.Exit(1)
-	}
+	measure.Main("sdk", run)
 }
 
 func run(ctx context.Context) error {

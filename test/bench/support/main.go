@@ -12,11 +12,8 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
-	"os/signal"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/seat-tenure/tenure/test/bench/measure"
@@ -60,13 +57,7 @@ roles:
 
 func main() {
 	suite.Flags(flag.CommandLine)
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "support:", err)
-		os.Exit(1)
-	}
+	measure.Main("support", run)
 }
 
 func run(ctx context.Context) error {

@@ -7,9 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"github.com/seat-tenure/tenure/test/bench/measure"
 	"github.com/seat-tenure/tenure/test/bench/nodes"
@@ -29,19 +27,13 @@ func main() {
 	restate := flag.String("restate", "", "absolute path of node_modules with Restate's server and SDK; empty leaves Restate out")
 	out := flag.String("out", "", "file to write the figures to, as JSON")
 	short := flag.Bool("short", false, "few rounds: whether it runs, not how fast")
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	err := error(nil)
-	if flag.Arg(0) == serveWorker {
-		err = work(flag.Arg(1))
-	} else {
-		err = run(ctx, *server, *restate, *out, *short)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "temporal:", err)
-		os.Exit(1)
-	}
+
+	measure.Main("temporal", func(ctx context.Context) error {
+		if flag.Arg(0) == serveWorker {
+			return work(flag.Arg(1))
+		}
+		return run(ctx, *server, *restate, *out, *short)
+	})
 }
 
 func run(ctx context.Context, server, restate, out string, short bool) error {
