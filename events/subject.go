@@ -264,9 +264,6 @@ func (s Subjects) MemoryCheck(handle string, opened uint64) *Check {
 	return &Check{Subject: s.MemoryTenure(handle), Last: opened}
 }
 
-// MemoryTrim is the subject of the record that says since when a seat's memory is complete.
-func (s Subjects) MemoryTrim(handle string) string { return s.at(atMemoryTrim, handle) }
-
 // Memory covers everything that a seat remembers.
 func (s Subjects) Memory(handle string) string { return s.prefix + ".memories." + handle + ".>" }
 

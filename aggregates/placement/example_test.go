@@ -18,7 +18,7 @@ func Example() {
 		CompanyKnown: true,
 		Nodes:        []placement.Node{{ID: "node-1", Seats: true}, {ID: "node-2", Seats: true, Labels: map[string]string{"gpu": "yes"}}},
 		RosterKnown:  true,
-		Limits:       placement.LimitFloor,
+		Limits:       placement.Limits{Claim: 4, Release: 2},
 	}
 	plan := placement.Sweep(view)
 	fmt.Println("room for", plan.Capacity, "of", plan.Claim)

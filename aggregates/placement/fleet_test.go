@@ -9,6 +9,9 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/placement"
 )
 
+// limitFloor is the fixed limits, and the least that the adaptive ones may be (P2, P4).
+var limitFloor = placement.Limits{Claim: 4, Release: 2}
+
 // fleet is a whole fleet of pure views: in each round every node reads, plans
 // and acts once, in a random order. owner stands for the log, which lets a claim
 // win only if nobody holds the seat. What a node reads may be a round old.
@@ -64,7 +67,7 @@ func (f *fleet) view(id string, roster []placement.Node) placement.View {
 	m := f.nodes[id]
 	return placement.View{
 		Self: id, Seats: f.seats, CompanyKnown: true, Nodes: roster, RosterKnown: true, Earlier: m.earlier,
-		Held: m.held, Stuck: m.stuck, Preferred: f.preferred, Owner: f.owner, Behind: m.behind, Limits: placement.LimitFloor,
+		Held: m.held, Stuck: m.stuck, Preferred: f.preferred, Owner: f.owner, Behind: m.behind, Limits: limitFloor,
 	}
 }
 
@@ -171,7 +174,7 @@ func (f *fleet) bound() int {
 		}
 		excess, share = max(excess, over), max(share, p.Capacity)
 	}
-	return (excess+1)/placement.LimitFloor.Release + (share+3)/placement.LimitFloor.Claim + 4
+	return (excess+1)/limitFloor.Release + (share+3)/limitFloor.Claim + 4
 }
 
 func (f *fleet) live() []placement.Node {

@@ -187,7 +187,7 @@ func TestNodesDoNotAllTryTheSameSeat(t *testing.T) {
 			tried[h] = self.ID
 		}
 	}
-	if len(tried) != n*placement.LimitFloor.Claim {
-		t.Errorf("%d seats tried, want %d", len(tried), n*placement.LimitFloor.Claim)
+	if len(tried) != n*limitFloor.Claim {
+		t.Errorf("%d seats tried, want %d", len(tried), n*limitFloor.Claim)
 	}
 }

@@ -37,7 +37,7 @@ func node(id string, labels ...string) placement.Node {
 
 // viewOf is what the first of nodes sees, all of it known.
 func viewOf(seats []placement.Seat, nodes ...placement.Node) placement.View {
-	return placement.View{Self: nodes[0].ID, Seats: seats, CompanyKnown: true, Nodes: nodes, RosterKnown: true, Limits: placement.LimitFloor}
+	return placement.View{Self: nodes[0].ID, Seats: seats, CompanyKnown: true, Nodes: nodes, RosterKnown: true, Limits: limitFloor}
 }
 
 func handles(seats []placement.Seat) []string {

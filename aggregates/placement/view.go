@@ -54,14 +54,11 @@ type Refuser struct {
 }
 
 // Limits bound one pass. They are given, not computed: the adaptive limits need
-// measurements, and LimitFloor is their floor (P2).
+// measurements (P2).
 type Limits struct {
 	Claim   int // successful claims
 	Release int // seats given back to rebalance
 }
-
-// LimitFloor is the fixed limits, and the least the adaptive ones may be (P2, P4).
-var LimitFloor = Limits{Claim: 4, Release: 2}
 
 // View is what one node knows at the start of a pass.
 type View struct {

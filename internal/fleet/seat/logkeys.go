@@ -37,7 +37,6 @@ const (
 	keySeat   = "seat"
 	keyEpoch  = "epoch"
 	keyOwner  = "owner"
-	keySaga   = "saga"
 	keyReason = "reason"
 	keyErr    = "err"
 )

@@ -100,7 +100,7 @@ func (ms *mirrors) take(updates []update, asked map[Key]position) {
 	ms.request(gaps...)
 }
 
-// inquire asks a holder about these keys. An older build refuses: then there are no previews.
+// inquire asks a holder about these keys. If it does not answer, there are no previews.
 func (ms *mirrors) inquire(ctx context.Context, node string, keys []Key) {
 	q, asked := question{Node: ms.self}, map[Key]position{}
 	ms.mu.Lock()
