@@ -20,9 +20,9 @@
 //     agents may have it, list it in notForHumans too.
 //  2. Declare its feature level in events/level/features.txt, with a line such as "key roles[].schedules". A released level
 //     is frozen, so add the next level to package level if the newest one is released.
-//  3. Describe it in docs/reference/company-file.md and in package companyschema, and add it to a sample in that
-//     package's tests.
-//  4. Test good and bad values. Run `make golden` to update testdata/problems.txt and company.schema.json.
+//  3. Describe it in package companyschema, and add it to a sample in that package's tests.
+//  4. Test good and bad values. Run `make golden` to update testdata/problems.txt, company.schema.json and
+//     docs/reference/company-file.md.
 package company
 
 import (

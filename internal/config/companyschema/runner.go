@@ -1,7 +1,7 @@
 package companyschema
 
 import (
-	"maps"
+	"slices"
 
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/runners"
@@ -11,69 +11,79 @@ var prompt = text.with("minLength", 1).with("maxLength", company.MaxPrompt)
 
 func runner() node {
 	return object(keys{
-		"exec":  program.doc("A program of yours and its arguments."),
-		"agent": enum(company.Agents...).doc("An agent that is installed on the nodes."),
-		"cli": object(keys{
-			"command": program.doc("The agent and its arguments. {url} is where it finds its tools, and {config} a file with the text of config."),
-			"env":     mapOf(scalar).doc("Adds to the agent's environment. Values can have {url}, {config} and {token}."),
-			"config":  text.doc("The text of the agent's own configuration. {url} and {token} in it are replaced."),
-		}, "command").doc("Any other agent with a command line that can use MCP servers."),
-		"acp": program.doc("An agent that speaks the Agent Client Protocol, and its arguments."),
-		"service": object(keys{
-			"url":     text.doc("Its WebSocket address, such as wss://agents.example/support."),
-			"headers": mapOf(scalar).doc("Sent when the node connects. Values can have ${secret:NAME}."),
-		}, "url").doc("An agent that you deploy yourself, and that speaks the protocol of exec over a WebSocket."),
-		"model":   model().doc("A language model."),
-		"sandbox": object(keys{}).doc("{} hands each mail to the role's sandbox, and replies with its output."),
-		"echo":    object(keys{}).doc("{} echoes each mail, for testing."),
-
-		"args":         oneOrMore(scalar).doc("Arguments for agent."),
-		"prompt":       prompt.doc("What agent, cli, acp or sandbox is to do. A model has its prompt under model."),
-		"permit":       oneOrMore(enum(runners.ToolKinds...)).doc("The kinds of its own tools that an acp agent may use when it asks."),
-		"timeout":      duration.byDefault("10m").doc("How long a turn may take: 24h at most."),
-		"session":      enum("conversation").doc("Each conversation keeps its working folder on any node, and with agent or acp its session too."),
-		"session_size": size.byDefault("64MiB").doc("The most that is stored of one session with its files: 64KiB to 1GiB."),
-		"keep_alive":   duration.doc("How long the program of exec stays for its next turn, or a connection to a service is reused: 24h at most."),
-		"multiplex":    boolean.byDefault(false).doc("One kept program gets all turns, and so sees every memory scope. Needs keep_alive."),
-		"opening":      boolean.byDefault(true).doc("With false, the first line of a turn of exec or service has no memory, which saves processor time. The memory's tools stay."),
-		"acts_outside": boolean.byDefault(false).doc("The program or service has side effects beyond the seat's tools, so every failed turn follows when_broken."),
+		{"exec", program.doc("[a program of yours](exec-protocol.md) and its arguments: 256 at most, each of 32 KiB at most")},
+		{"service", object(keys{
+			{"url", text.doc("its address, with `wss://` or `ws://`. `ws://` draws a warning, except on loopback or `localhost`")},
+			{"headers", mapOf(scalar).doc("sent when the node connects. Values can have `${secret:NAME}`")},
+		}, "url").doc("[an agent that you deploy yourself](services.md)")},
+		{"agent", enum(company.Agents...).doc("[an agent](agent-runners.md) that is installed on the nodes: `claude-code` or `codex`")},
+		{"args", oneOrMore(scalar).unset("`[]`").doc("arguments for `agent`, within the limits of `exec`")},
+		{"cli", object(keys{
+			{"command", program.
+				doc("the agent and its arguments, within the limits of `exec`. `{url}` is replaced by the address of the seat's tools, and `{config}` by the path of a file with the text of `config`")},
+			{"env", mapOf(scalar).unset("`{}`").
+				doc("adds to the agent's environment: 256 variables at most. Values can have `{url}`, `{config}` and `{token}`. The agent must present that token to get its tools")},
+			{"config", text.doc("the text of the agent's own configuration. It can have `{url}` and `{token}`")},
+		}, "command").doc("[any other agent](agent-runners.md#other-agents) with a command line that can use MCP servers")},
+		{"acp", program.
+			doc("[an agent that speaks the Agent Client Protocol](agent-runners.md#acp-agents) and its arguments, within the limits of `exec`")},
+		{"permit", oneOrMore(enum(runners.ToolKinds...)).unset("`[]`").
+			doc("the kinds of its own tools that an `acp` agent may use when it asks for permission: `read`, `search`, `edit`, `delete`, `move`, `execute`, `fetch`, `think`, `switch_mode`, `other`")},
+		{"prompt", prompt.unset("required with `agent`, `cli` and `acp`").doc("what the agent is to do: 20,000 characters at most. A `model` has its own `prompt`")},
+		{"model", model().doc("[a language model](model-runner.md)")},
+		{"sandbox", object(keys{}).doc("`{}` [hands each mail to the role's sandbox](jobs.md#the-sandbox-runner). It can have a `prompt`")},
+		{"echo", object(keys{}).doc("`{}` echoes each mail, for testing")},
+		{"timeout", duration.byDefault("10m").doc("how long a turn may take: 24 hours at most. Not with `echo` or `sandbox`")},
+		{"session", enum("conversation").
+			doc("`conversation` keeps each conversation's [session and working folder](agent-runners.md#sessions). With `exec` and `cli` it keeps [only the folder](exec-protocol.md#a-folder-for-each-conversation), and excludes `dir` and `keep_alive`")},
+		{"session_size", size.byDefault("64MiB").doc("the largest session, with its files, that the fleet stores: 64KiB to 1GiB")},
+		{"keep_alive", duration.
+			doc("how long the program [stays for its next turn](exec-protocol.md#keep-the-program-running), or up to what age a [connection to a service](services.md#connections) is reused: 24 hours at most. Only with `exec` and `service`")},
+		{"multiplex", boolean.byDefault(false).
+			doc("one long-running process [serves all turns](exec-protocol.md#multiplex), and so sees every memory scope. Only with `exec` and `keep_alive`")},
+		{"opening", boolean.byDefault(true).
+			doc("with `false`, a turn's first line [has no `memory`](exec-protocol.md#turns-without-an-opening). Only with `exec` and `service`")},
+		{"acts_outside", boolean.byDefault(false).
+			doc("declares that the program or service has side effects beyond the seat's tools, such as in its own shell. Every failed turn then follows `when_broken`")},
 	}).exactlyOne(runners.Keys()...).with("dependencies", map[string][]string{"agent": {"prompt"}, "cli": {"prompt"}, "acp": {"prompt"}})
 }
 
 func model() node {
 	choice := keys{
-		"provider": text.like("anthropic", "openai").doc("One of providers, anthropic or openai; by default the node's chat."),
-		"name":     text.doc("The provider's name for the model. Required with a provider."),
-		"options":  typed("object", "null").doc("Added to each request, such as temperature."),
-		"price":    price().doc("Dollars per million tokens of this model; by default the role's price."),
+		{"provider", text.like("anthropic", "openai").unset("the node's `chat`").doc("one of `providers`, `anthropic` or `openai`")},
+		{"name", text.unset("the node's `chat.model`").doc("the model; required with a `provider`")},
+		{"options", typed("object", "null").
+			doc("fields that are added to each request, 64 KiB at most. They cannot include `model`, `messages`, `input`, `system`, `instructions`, `tools` or `stream`")},
+		{"price", price().unset("the role's").doc("this model's prices, with the keys of `roles[].price`")},
 	}
 	needsName := map[string][]string{"provider": {"name"}}
 	all := keys{
-		"prompt":   prompt.doc("What the model is to do."),
-		"review":   prompt.doc("What a good answer is. The model reviews each answer against it before the turn ends."),
-		"history":  integer(0, 2_000_000).byDefault(32_000).doc("How many tokens of its conversation's earlier turns the model reads: at least 500, or 0."),
-		"style":    enum("chat", "json").byDefault("json").doc("How the model reads its mail: chat gives it a person's words as her message, json the turn line."),
-		"fallback": list(object(choice).with("dependencies", needsName)).doc("Models that take over, in order. They inherit nothing from the first."),
+		{"prompt", prompt.doc("what the model is to do: 20,000 characters at most")},
+		{"review", prompt.
+			doc("what a good answer is, for the [review of each answer](model-runner.md#review): 20,000 characters at most")},
+		{"style", enum("chat", "json").byDefault("json").
+			doc("how the model [reads its mail](model-runner.md#style): `chat` or `json`. `chat` also changes [its tools](turns.md#which-tools-a-seat-has)")},
+		{"history", integer(0, 2_000_000).byDefault(32_000).
+			doc("how many tokens of the conversation's [earlier turns](model-runner.md#history) the model reads: 500 to 2,000,000. With `0` it gets only the last ten turns, as part of the turn's `memory`")},
+		{"fallback", list(object(choice).with("dependencies", needsName)).
+			doc("up to 8 models that [take over](model-runner.md#fallbacks), in order. They inherit nothing from the first")},
 	}
-	maps.Copy(all, choice)
-	return object(all, "prompt").with("dependencies", needsName)
+	return object(slices.Insert(all, len(all)-1, choice...), "prompt").with("dependencies", needsName)
 }
 
 func price() node {
-	long := rates()
-	long["above"] = amount.doc("A request is long if it has more input tokens than this, cached ones included.")
+	above := key{"above", amount.doc("a request is long if it has more input tokens than this, cached ones included")}
+	long := object(slices.Insert(rates("long."), 0, above), "above", "input", "output").doc("the prices of all tokens of a [long request](model-protocols.md#long-requests)")
 
-	all := rates()
-	all["long"] = object(long, "above", "input", "output").doc("The prices of all tokens of a long request.")
-
-	return object(all, "input", "output")
+	return object(append(rates(""), key{"long", long}), "input", "output")
 }
 
-func rates() keys {
+// rates returns the prices, which lie below a prefix in price.
+func rates(prefix string) keys {
 	return keys{
-		"input":       amount.doc("Of input that was not cached."),
-		"cached":      amount.doc("Of cached input; by default as input."),
-		"cache_write": amount.doc("Of input that was written to the cache; by default 1.25 times input."),
-		"output":      amount.doc("Of output."),
+		{"input", amount.doc("input that was not cached")},
+		{"cached", amount.unset("as `" + prefix + "input`").doc("input that was read from the cache")},
+		{"cache_write", amount.unset("1.25 times `" + prefix + "input`").doc("input that was written to the cache")},
+		{"output", amount.doc("output")},
 	}
 }

@@ -1,4 +1,5 @@
-// Package companyschema describes the company file as a JSON Schema, for editors.
+// Package companyschema describes the company file as a JSON Schema, for editors. The manual's tables of keys are
+// written from it too.
 //
 // The schema accepts every document that package company does, and refuses unknown keys, wrong types and most wrong
 // values. References between parts of a document are left to the parser. It is written in draft 7, which editors
@@ -12,6 +13,7 @@ import (
 	"sync"
 	"unicode"
 
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
@@ -28,11 +30,68 @@ var encoded = sync.OnceValue(func() string {
 	return b.String()
 })
 
-// A node is the schema of one value.
+// A node is the schema of one value. Beside its keywords, it has an entry under the key inManual.
 type node map[string]any
 
+const inManual = ""
+
+// An entry is what the manual's table says of a key. Its texts are Markdown, without a capital or a final full stop.
+type entry struct {
+	kind    string // the name of its type, if not that of JSON
+	unset   string // what holds without the key, if no value says that
+	meaning string
+	keys    keys // those below it, in the manual's order
+}
+
 // keys are the keys of a map.
-type keys map[string]node
+type keys []key
+
+type key struct {
+	name  string
+	value node
+}
+
+var link = lazy.Regexp(`\[([^][]+)\]\([^)]+\)`)
+
+// MarshalJSON writes the entry as a description in plain text.
+func (n node) MarshalJSON() ([]byte, error) {
+	keywords := map[string]any(maps.Clone(n))
+	delete(keywords, inManual)
+	if e := n.entry(); e.meaning != "" {
+		keywords["description"] = e.description()
+	}
+
+	return plainjson.Marshal(keywords)
+}
+
+func (e entry) description() string {
+	s := sentence(e.meaning)
+	if strings.HasPrefix(e.unset, "required") {
+		s += " " + sentence(e.unset)
+	} else if e.unset != "" {
+		s += " " + sentence("default: "+e.unset)
+	}
+
+	return s
+}
+
+// sentence makes plain text of a cell of the table. Code at its beginning keeps its case.
+func sentence(cell string) string {
+	cell = link.ReplaceAllString(cell, "$1")
+	return strings.NewReplacer("`", "", "**", "").Replace(strings.ToUpper(cell[:1])+cell[1:]) + "."
+}
+
+func (n node) entry() entry {
+	e, _ := n[inManual].(entry)
+	return e
+}
+
+func (n node) withEntry(change func(*entry)) node {
+	e := n.entry()
+	change(&e)
+
+	return n.with(inManual, e)
+}
 
 func (n node) with(keyword string, value any) node {
 	n = maps.Clone(n)
@@ -40,7 +99,12 @@ func (n node) with(keyword string, value any) node {
 	return n
 }
 
-func (n node) doc(description string) node { return n.with("description", description) }
+func (n node) doc(meaning string) node { return n.withEntry(func(e *entry) { e.meaning = meaning }) }
+
+func (n node) called(kind string) node { return n.withEntry(func(e *entry) { e.kind = kind }) }
+
+// unset says what holds without the key, where byDefault cannot.
+func (n node) unset(what string) node { return n.withEntry(func(e *entry) { e.unset = what }) }
 
 func (n node) byDefault(value any) node { return n.with("default", value) }
 
@@ -68,9 +132,9 @@ var (
 	secret = text.matching(`^([A-Za-z0-9._-]{1,63}|\$\{secret:[A-Za-z0-9._-]{1,63}\})$`, "Write the name of a secret on the nodes: 1 to 63 letters, digits, ., _ and -.")
 
 	// These have many spellings, so the patterns only find a missing number or unit.
-	duration = text.matching(`^\s*[-+]?0\s*$|\d[\s\S]*[^\d\s.,:][\s,]*$`, "Write a number and a unit, such as 30s, 10m or 1d.").like("30s", "10m", "24h")
-	size     = typed("string", "number").matching(`\d`, "Write a number and a unit, such as 100KB or 2GiB.").with("minimum", 0).like("100MiB", "2GiB")
-	percent  = text.matching(`^\s*\d+\s*%\s*$`, "Write a whole percentage, such as 50%.").like("20%", "100%")
+	duration = text.matching(`^\s*[-+]?0\s*$|\d[\s\S]*[^\d\s.,:][\s,]*$`, "Write a number and a unit, such as 30s, 10m or 1d.").like("30s", "10m", "24h").called("duration")
+	size     = typed("string", "number").matching(`\d`, "Write a number and a unit, such as 100KB or 2GiB.").with("minimum", 0).like("100MiB", "2GiB").called("size")
+	percent  = text.matching(`^\s*\d+\s*%\s*$`, "Write a whole percentage, such as 50%.").like("20%", "100%").called("percentage")
 	amount   = typed("number", "string").matching(`\d`, "Write a number, such as 500, 0.25 or 2M.").with("minimum", 0)
 )
 
@@ -98,7 +162,12 @@ func anyCase(values []string, also ...string) node {
 
 // object is a map with these keys and no others. A section with nothing below it counts as an empty map.
 func object(all keys, required ...string) node {
-	n := node{"type": []string{"object", "null"}, "properties": all, "additionalProperties": false}
+	properties := map[string]node{}
+	for _, k := range all {
+		properties[k.name] = k.value
+	}
+
+	n := node{"type": []string{"object", "null"}, "properties": properties, "additionalProperties": false, inManual: entry{keys: all}}
 	if len(required) > 0 {
 		n["type"], n["required"] = "object", required
 	}
@@ -123,4 +192,4 @@ func named(value node) node { return mapOf(value).with("propertyNames", handle) 
 func list(item node) node { return typed("array").with("items", item) }
 
 // oneOrMore is a list whose brackets may be left out around a single item.
-func oneOrMore(item node) node { return node{"anyOf": []node{list(item), item}} }
+func oneOrMore(item node) node { return node{"anyOf": []node{list(item), item}}.called("list") }
