@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/history/erase/erased"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/mail/conversation"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
@@ -76,7 +77,7 @@ func mailIn(key, id string) events.Mail {
 
 // wait adds mail to ada's inbox.
 func (d *desk) wait(m events.Mail) {
-	d.inbox.waiting = append(d.inbox.waiting, graph.Waiting{Mail: m, Message: events.Message{Seq: uint64(len(d.inbox.waiting) + 1), At: start}})
+	d.inbox.waiting = append(d.inbox.waiting, inbox.Waiting{Mail: m, Message: events.Message{Seq: uint64(len(d.inbox.waiting) + 1), At: start}})
 }
 
 // take gives a conversation to a person, and keeps that mail for her.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -16,25 +17,17 @@ import (
 type Inboxes interface {
 	// Waiting lists the inbox's mail that is not settled, behind that position,
 	// oldest first, limit at most, with the cursor. found is false where the seat has no mailbox.
-	Waiting(ctx context.Context, handle string, after uint64, limit int) (mail []Waiting, cursor model.InboxCursor, more, found bool, err error)
+	Waiting(ctx context.Context, handle string, after uint64, limit int) (mail []inbox.Waiting, cursor inbox.Cursor, more, found bool, err error)
 	// Cursors reads the cursors of these seats' inboxes. A seat that is not in the answer
 	// has no mailbox, or is not known if there is an error: the answer then has what this node knows
 	// itself. The cursors of several seats may be a little old.
-	Cursors(ctx context.Context, handles []string) (map[string]model.InboxCursor, error)
+	Cursors(ctx context.Context, handles []string) (map[string]inbox.Cursor, error)
 	// Failing lists the seats whose newest turn failed or is not known, in any order. The list may
 	// have others too. It is never nil without an error.
 	Failing(ctx context.Context) ([]string, error)
 	// Parked reads the record at that position of DEAD; events.ErrNotFound when
 	// there is none that is parked mail.
 	Parked(ctx context.Context, position uint64) (events.Recorded, error)
-}
-
-// Waiting is one message that waits.
-type Waiting struct {
-	Message    events.Message
-	Mail       events.Mail
-	Unreadable error           // why Mail is empty
-	Open       events.OpenMail // of the cursor; its zero value: not read yet
 }
 
 const maxWaiting = 100 // messages of one page: each is a read of the log's leader
@@ -56,7 +49,7 @@ func (q queryResolver) WaitingMail(ctx context.Context, handle string, first *in
 	if err != nil || !found {
 		return nil, err
 	}
-	masked := map[string]model.InboxCursor{handle: cursor}
+	masked := map[string]inbox.Cursor{handle: cursor}
 	readingOf(ctx).maskCursors(ctx, masked)
 	seat, err := q.Seat(ctx, handle)
 	if err != nil {
@@ -73,7 +66,7 @@ func (q queryResolver) WaitingMail(ctx context.Context, handle string, first *in
 	return out, nil
 }
 
-func waitingOf(w Waiting) *model.WaitingMail {
+func waitingOf(w inbox.Waiting) *model.WaitingMail {
 	w.Message = events.NormalizeMail(w.Message)
 	h := w.Message.Header
 	out := &model.WaitingMail{

@@ -12,24 +12,24 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 )
 
 // mailroom is what inboxes keep, for tests.
 type mailroom struct {
-	waiting []graph.Waiting
-	cursor  model.InboxCursor // of every seat
-	asked   *[][]string       // whose cursors were asked for, if not nil
+	waiting []inbox.Waiting
+	cursor  inbox.Cursor // of every seat
+	asked   *[][]string  // whose cursors were asked for, if not nil
 	parked  map[uint64]events.Recorded
 	err     error
 	own     string // the seat whose cursor is known in spite of err
 }
 
-func (m mailroom) Waiting(_ context.Context, handle string, after uint64, limit int) ([]graph.Waiting, model.InboxCursor, bool, bool, error) {
+func (m mailroom) Waiting(_ context.Context, handle string, after uint64, limit int) ([]inbox.Waiting, inbox.Cursor, bool, bool, error) {
 	if m.err != nil || handle != "ada" {
 		return nil, m.cursor, false, false, m.err
 	}
-	var mail []graph.Waiting
+	var mail []inbox.Waiting
 	for _, w := range m.waiting {
 		if w.Message.Seq <= after {
 			continue
@@ -42,11 +42,11 @@ func (m mailroom) Waiting(_ context.Context, handle string, after uint64, limit 
 	return mail, m.cursor, false, true, nil
 }
 
-func (m mailroom) Cursors(_ context.Context, handles []string) (map[string]model.InboxCursor, error) {
+func (m mailroom) Cursors(_ context.Context, handles []string) (map[string]inbox.Cursor, error) {
 	if m.asked != nil {
 		*m.asked = append(*m.asked, handles)
 	}
-	found := map[string]model.InboxCursor{}
+	found := map[string]inbox.Cursor{}
 	for _, handle := range handles {
 		if m.err == nil || handle == m.own {
 			found[handle] = m.cursor
@@ -74,12 +74,12 @@ func (w *world) askInbox(t testing.TB, m mailroom, query string) answer {
 	return post(graph.New(deps), request(query, nil))
 }
 
-func waitingAt(seq uint64, data string, open events.OpenMail, extra ...string) graph.Waiting {
+func waitingAt(seq uint64, data string, open events.OpenMail, extra ...string) inbox.Waiting {
 	h := events.Header{events.HeaderID: {fmt.Sprint("e", seq)}, events.HeaderType: {events.TaskAssigned}}
 	for i := 0; i < len(extra); i += 2 {
 		h.Set(extra[i], extra[i+1])
 	}
-	return graph.Waiting{Message: events.Message{Seq: seq, At: start, Header: h, Data: []byte(data)}, Open: open}
+	return inbox.Waiting{Message: events.Message{Seq: seq, At: start, Header: h, Data: []byte(data)}, Open: open}
 }
 
 // TestWaitingMail: mail that waits is shown with what the seat has done with it, page
@@ -88,7 +88,7 @@ func TestWaitingMail(t *testing.T) {
 	mail := waitingAt
 	torn := mail(6, "{", events.OpenMail{})
 	torn.Unreadable = errors.New("the payload is not JSON")
-	m := mailroom{waiting: []graph.Waiting{
+	m := mailroom{waiting: []inbox.Waiting{
 		mail(1, `{"a":"<&>"}`, events.OpenMail{Seq: 1, Attempts: 3}, events.HeaderConversation, "c", events.HeaderSource, "bob", events.HeaderReplayOf, "9"),
 		mail(2, `1`, events.OpenMail{Seq: 2, Attempts: 1, Running: true}), mail(3, `1`, events.OpenMail{Seq: 3, Run: "run-1"}),
 		mail(4, `1`, events.OpenMail{Seq: 4}), mail(5, `1`, events.OpenMail{}), torn,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -16,7 +17,7 @@ func (r *reading) withCursors(ctx context.Context, seats ...*model.Seat) {
 	for i, s := range seats {
 		handles[i] = s.Handle
 	}
-	read := sync.OnceValues(func() (map[string]model.InboxCursor, error) {
+	read := sync.OnceValues(func() (map[string]inbox.Cursor, error) {
 		cursors, err := r.cursors(ctx, handles)
 		r.maskCursors(ctx, cursors)
 		return cursors, err
@@ -28,8 +29,8 @@ func (r *reading) withCursors(ctx context.Context, seats ...*model.Seat) {
 }
 
 // cursors reads those of the seats' inboxes. With an error it returns those that are known all the same.
-func (r *reading) cursors(ctx context.Context, handles []string) (map[string]model.InboxCursor, error) {
-	return briefly(ctx, r, func(ctx context.Context) (map[string]model.InboxCursor, error) {
+func (r *reading) cursors(ctx context.Context, handles []string) (map[string]inbox.Cursor, error) {
+	return briefly(ctx, r, func(ctx context.Context) (map[string]inbox.Cursor, error) {
 		return r.deps.Inboxes.Cursors(ctx, handles)
 	})
 }
@@ -63,7 +64,7 @@ func (seatResolver) LastError(_ context.Context, seat *model.Seat) (*model.LastE
 
 // lastErrorOf tells what failed last on a message of the seat, or on any if seq is 0. The seat is
 // nil while nothing is known of it.
-func lastErrorOf(c model.InboxCursor, seq uint64, seat *model.Seat) *model.LastError {
+func lastErrorOf(c inbox.Cursor, seq uint64, seat *model.Seat) *model.LastError {
 	if c.Lost {
 		return &model.LastError{State: model.LastErrorStateUnknown}
 	}

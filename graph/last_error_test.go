@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 )
 
 // TestLastError: what failed last is told with what becomes of it, and when the mail is tried
@@ -17,8 +17,8 @@ import (
 // the rest.
 func TestLastError(t *testing.T) {
 	t.Parallel()
-	failed := func(open ...events.OpenMail) model.InboxCursor {
-		return model.InboxCursor{CursorSnapshot: events.CursorSnapshot{
+	failed := func(open ...events.OpenMail) inbox.Cursor {
+		return inbox.Cursor{CursorSnapshot: events.CursorSnapshot{
 			Read: 9, Open: open, Failed: events.FailedAttempt{Seqs: []uint64{7}, Attempt: 3, Why: "no such file", At: start.Add(time.Minute)},
 		}}
 	}
@@ -36,7 +36,7 @@ func TestLastError(t *testing.T) {
 		"paused":  {mailroom{cursor: failed(events.OpenMail{Seq: 7, Attempts: 3})}, true, `{"state":"WAITING",` + why + `"nextAttempt":null,"mailSequence":"7"}`},
 		"running": {mailroom{cursor: failed(events.OpenMail{Seq: 7, Attempts: 4, Running: true})}, false, `{"state":"RUNNING",` + why + `"nextAttempt":null,"mailSequence":"7"}`},
 		"settled": {mailroom{cursor: failed()}, false, `{"state":"SETTLED",` + why + `"nextAttempt":null,"mailSequence":"7"}`},
-		"lost":    {mailroom{cursor: model.InboxCursor{Lost: true}}, false, `{"state":"UNKNOWN","why":null,"at":null,"attempt":null,"nextAttempt":null,"mailSequence":null}`},
+		"lost":    {mailroom{cursor: inbox.Cursor{Lost: true}}, false, `{"state":"UNKNOWN","why":null,"at":null,"attempt":null,"nextAttempt":null,"mailSequence":null}`},
 		"own":     {mailroom{cursor: failed(), err: events.ErrUnavailable, own: "ada"}, false, `{"state":"SETTLED",` + why + `"nextAttempt":null,"mailSequence":"7"}`},
 		"silence": {mailroom{err: events.ErrUnavailable}, false, `{"state":"UNKNOWN","why":null,"at":null,"attempt":null,"nextAttempt":null,"mailSequence":null}`},
 	} {
@@ -58,8 +58,8 @@ func TestLastError(t *testing.T) {
 // unfinished does not count.
 func TestWorking(t *testing.T) {
 	t.Parallel()
-	running := func(epoch uint64) model.InboxCursor {
-		return model.InboxCursor{CursorSnapshot: events.CursorSnapshot{Read: 9, Open: []events.OpenMail{{Seq: 7, Attempts: 1, Running: true, RanAt: epoch}}}}
+	running := func(epoch uint64) inbox.Cursor {
+		return inbox.Cursor{CursorSnapshot: events.CursorSnapshot{Read: 9, Open: []events.OpenMail{{Seq: 7, Attempts: 1, Running: true, RanAt: epoch}}}}
 	}
 	for want, room := range map[string]mailroom{
 		"true": {cursor: running(2)}, "false": {cursor: running(1)}, "null": {err: events.ErrUnavailable},
@@ -94,11 +94,11 @@ func TestFailingSeats(t *testing.T) {
 		return acme(t).askInbox(t, room, `{ seats(filter: {failing: true, handlePrefix: "a"}) { edges { node { handle } } } }`)
 	}
 	const ada, none = `{"seats":{"edges":[{"node":{"handle":"ada"}}]}}`, `{"seats":{"edges":[]}}`
-	failed := model.InboxCursor{CursorSnapshot: events.CursorSnapshot{Failed: events.FailedAttempt{Seqs: []uint64{7}, Attempt: 1}}}
+	failed := inbox.Cursor{CursorSnapshot: events.CursorSnapshot{Failed: events.FailedAttempt{Seqs: []uint64{7}, Attempt: 1}}}
 	if got := list(mailroom{}); string(got.Data) != none {
 		t.Errorf("none fails: %s", got.Raw)
 	}
-	for _, c := range []model.InboxCursor{failed, {Lost: true}} {
+	for _, c := range []inbox.Cursor{failed, {Lost: true}} {
 		if got := list(mailroom{cursor: c}); string(got.Data) != ada {
 			t.Errorf("with %+v: %s", c, got.Raw)
 		}
@@ -112,7 +112,7 @@ func TestFailingSeats(t *testing.T) {
 func TestRemovedSeatsDoNotFail(t *testing.T) {
 	t.Parallel()
 	w := acme(t)
-	room := mailroom{cursor: model.InboxCursor{CursorSnapshot: events.CursorSnapshot{Failed: events.FailedAttempt{Seqs: []uint64{7}, Attempt: 1}}}}
+	room := mailroom{cursor: inbox.Cursor{CursorSnapshot: events.CursorSnapshot{Failed: events.FailedAttempt{Seqs: []uint64{7}, Attempt: 1}}}}
 	w.add(t, events.StreamFleet, companyWith(9, events.RosterSeat{Handle: "bob"}))
 	got := w.askInbox(t, room, `{ seats(filter: {failing: true}) { edges { node { handle } } } seat(handle: "ada") { lastError { state } } }`)
 	if want := `{"seats":{"edges":[{"node":{"handle":"bob"}}]},"seat":{"lastError":{"state":"SETTLED"}}}`; string(got.Data) != want {
@@ -123,7 +123,7 @@ func TestRemovedSeatsDoNotFail(t *testing.T) {
 // TestWaitingMailSaysWhy: each mail has its own failure and its own next attempt.
 func TestWaitingMailSaysWhy(t *testing.T) {
 	t.Parallel()
-	m := mailroom{cursor: model.InboxCursor{CursorSnapshot: events.CursorSnapshot{
+	m := mailroom{cursor: inbox.Cursor{CursorSnapshot: events.CursorSnapshot{
 		Read: 9, Open: []events.OpenMail{{Seq: 7, Attempts: 1}, {Seq: 8}, {Seq: 9, Attempts: 2}},
 		Tried:  []events.Tried{{Seq: 7, End: events.AttemptFailed, Count: 1, Why: "no key", At: start.Add(time.Minute)}},
 		Failed: events.FailedAttempt{Seqs: []uint64{9}, Attempt: 2, Why: "no such file", At: start},

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/mail/explain"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/internal/mail/intake"
 	"github.com/seat-tenure/tenure/internal/mail/outcome"
 	"github.com/seat-tenure/tenure/projections"
@@ -130,7 +131,7 @@ func (r *resolver) addInbox(ctx context.Context, handle string, f *explain.WaitF
 		if err != nil {
 			return err
 		}
-		masked := map[string]model.InboxCursor{handle: cursor}
+		masked := map[string]inbox.Cursor{handle: cursor}
 		readingOf(ctx).maskCursors(ctx, masked)
 		if masked[handle].Lost {
 			return model.Unavailablef("what the seat has done with its mail is not known now; try again")
@@ -176,7 +177,7 @@ func (r *resolver) addSeat(ctx context.Context, handle string, f *explain.WaitFa
 	f.Seat = r.halt(seat)
 
 	ahead, found := f.Ahead()
-	if e := lastErrorOf(model.InboxCursor{CursorSnapshot: f.Cursor}, ahead.Open.Seq, held); found && e.NextAttempt != nil {
+	if e := lastErrorOf(inbox.Cursor{CursorSnapshot: f.Cursor}, ahead.Open.Seq, held); found && e.NextAttempt != nil {
 		f.Retry = outcome.Cause{For: outcome.ForRetry, Until: *e.NextAttempt, Detail: *cmp.Or(e.Why, new(""))}
 	}
 	if f.Job != nil {

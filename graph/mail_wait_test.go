@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/internal/mail/preview"
 )
 
@@ -33,9 +34,9 @@ func (h *askedHolder) MailDelay(context.Context, string, string, string, uint64)
 
 // withWaitingMail gives ada the unread mail m.
 func withWaitingMail(deps graph.Deps, holder *askedHolder) graph.Deps {
-	m := graph.Waiting{Mail: events.Mail{Handle: "ada", ID: "m"}}
+	m := inbox.Waiting{Mail: events.Mail{Handle: "ada", ID: "m"}}
 	m.Message.Seq = 1
-	deps.Inboxes = mailroom{waiting: []graph.Waiting{m}}
+	deps.Inboxes = mailroom{waiting: []inbox.Waiting{m}}
 	deps.Loads = holder
 
 	return deps

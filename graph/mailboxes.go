@@ -7,19 +7,14 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/projections"
 )
 
 // Mailboxes counts what the log keeps for seats.
 type Mailboxes interface {
 	// Kept tells of these seats. One that is not in the answer has nothing.
-	Kept(ctx context.Context, handles []string) (map[string]WaitingMail, error)
-}
-
-// WaitingMail is what MAIL has for one seat.
-type WaitingMail struct {
-	Mails  int
-	Oldest time.Time // of the inbox's mail that is not settled; zero for none
+	Kept(ctx context.Context, handles []string) (map[string]inbox.Kept, error)
 }
 
 // Mailbox answers one mailbox.
@@ -89,8 +84,8 @@ func (q queryResolver) mailboxes(ctx context.Context, rows []projections.Mailbox
 	for i, m := range rows {
 		handles[i] = m.Handle
 	}
-	kept := sync.OnceValues(func() (map[string]WaitingMail, error) {
-		return briefly(ctx, readingOf(ctx), func(ctx context.Context) (map[string]WaitingMail, error) {
+	kept := sync.OnceValues(func() (map[string]inbox.Kept, error) {
+		return briefly(ctx, readingOf(ctx), func(ctx context.Context) (map[string]inbox.Kept, error) {
 			return q.deps.Mailboxes.Kept(ctx, handles)
 		})
 	})

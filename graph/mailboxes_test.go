@@ -9,18 +9,19 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 )
 
 // Kept implements graph.Mailboxes for worlds that are not asked.
-func (w *world) Kept(context.Context, []string) (map[string]graph.WaitingMail, error) {
+func (w *world) Kept(context.Context, []string) (map[string]inbox.Kept, error) {
 	return nil, nil
 }
 
 // postRoom is a broker that keeps three mails of dev, or does not answer.
 type postRoom struct{ err error }
 
-func (p postRoom) Kept(context.Context, []string) (map[string]graph.WaitingMail, error) {
-	return map[string]graph.WaitingMail{"dev": {Mails: 3, Oldest: start.Add(50 * time.Minute)}}, p.err
+func (p postRoom) Kept(context.Context, []string) (map[string]inbox.Kept, error) {
+	return map[string]inbox.Kept{"dev": {Mails: 3, Oldest: start.Add(50 * time.Minute)}}, p.err
 }
 
 func (w *world) askMailboxes(t testing.TB, p postRoom, query string) answer {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/projections/erasure"
 )
@@ -57,7 +58,7 @@ func (d *Deps) maskEdges(ctx context.Context, view viewer, edges []*model.EventE
 
 // maskCursors masks the cursors of seats in place. If the view cannot tell what is erased, those that have an error
 // text become unknown.
-func (r *reading) maskCursors(ctx context.Context, cursors map[string]model.InboxCursor) {
+func (r *reading) maskCursors(ctx context.Context, cursors map[string]inbox.Cursor) {
 	var failing []string
 	for handle, c := range cursors {
 		if c.Failed.Why != "" || len(c.Tried) > 0 {
@@ -76,7 +77,7 @@ func (r *reading) maskCursors(ctx context.Context, cursors map[string]model.Inbo
 	})
 	if err != nil {
 		for _, handle := range failing {
-			cursors[handle] = model.InboxCursor{Lost: true}
+			cursors[handle] = inbox.Cursor{Lost: true}
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 )
 
 func TestSlowReadEndsOnlyIfANodeDoesNotAnswer(t *testing.T) {
@@ -76,8 +77,8 @@ func (frozenLeader) Failing(ctx context.Context) ([]string, error) {
 	return neverAnswer[[]string](ctx)
 }
 
-func (frozenLeader) Cursors(ctx context.Context, _ []string) (map[string]model.InboxCursor, error) {
-	return neverAnswer[map[string]model.InboxCursor](ctx)
+func (frozenLeader) Cursors(ctx context.Context, _ []string) (map[string]inbox.Cursor, error) {
+	return neverAnswer[map[string]inbox.Cursor](ctx)
 }
 
 func (frozenLeader) Expires(ctx context.Context, _ events.Lease, _ uint64) (time.Time, error) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 )
 
 // Fleet is the fleet; its nodes and unplaceable seats are read when asked for.
@@ -65,7 +66,7 @@ type Seat struct {
 
 	// Cursors reads those of the inboxes of all seats in that list, once. With an error it returns
 	// those that are known all the same.
-	Cursors func() (map[string]InboxCursor, error)
+	Cursors func() (map[string]inbox.Cursor, error)
 	// Loads asks the holders of all seats in that list, once. It leaves out what is not known.
 	Loads func() map[string]*Load
 }
@@ -74,7 +75,7 @@ type Seat struct {
 func (s *Seat) Load() *Load { return s.Loads()[s.Handle] }
 
 // Inbox returns the cursor of the seat's inbox. A seat without a mailbox had no mail.
-func (s *Seat) Inbox() InboxCursor {
+func (s *Seat) Inbox() inbox.Cursor {
 	cursors, err := s.Cursors()
 	c, known := cursors[s.Handle]
 	c.Lost = c.Lost || err != nil && !known
@@ -92,23 +93,4 @@ func (s *Seat) Working() (*bool, error) {
 		return m.Running && m.RanAt == uint64(*s.Epoch)
 	})
 	return &working, nil
-}
-
-// InboxCursor is what a seat has done with its mail.
-type InboxCursor struct {
-	events.CursorSnapshot
-	Lost bool // it is not known: the log did not answer, or a foreign message has replaced it
-}
-
-// CursorOf reads the newest message of a cursor's subject.
-func CursorOf(subjects events.Subjects, msg events.Message) (InboxCursor, error) {
-	if msg.Foreign() {
-		return InboxCursor{Lost: true}, nil
-	}
-	r, err := events.Decode(subjects, msg)
-	if err != nil {
-		return InboxCursor{}, err
-	}
-	_, _, cursor := r.Event.(events.CursorEvent).Cursor()
-	return InboxCursor{CursorSnapshot: cursor}, nil
 }

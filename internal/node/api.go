@@ -52,7 +52,7 @@ func (n *Node) apiDeps() graph.Deps {
 	a := answers{n}
 	deps := graph.Deps{
 		Node: n.Config.Node.ID, Self: n.self, LeaseTTL: n.Store.LeaseTTL(), Subjects: n.Store.Subjects(),
-		Views: a, Leases: a, Company: a, Inboxes: newInboxReader(n), Mailboxes: a, Completions: a, Events: a, Feed: n.feed, Duties: n.listDuties,
+		Views: a, Leases: a, Company: a, Inboxes: newInboxReader(n), Mailboxes: newInboxReader(n), Completions: a, Events: a, Feed: n.feed, Duties: n.listDuties,
 		NewestCompany: n.shell.Company,
 		Mail:          n.shell, Host: n.host, Operator: n.operator, Loads: n.operator, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,
 		Hosts: n.publicHosts,

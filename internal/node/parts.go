@@ -128,7 +128,7 @@ func (n *Node) newOperator() *admin.Operator {
 		Self: n.self, Bus: n.bus, Host: n.host, Store: n.Store, Shell: n.shell, Views: n.Views,
 		Inboxes: newInboxReader(n), Stored: n.mail.Waiting, ChannelErrors: n.modules.channelErrors,
 		Copy: answers{n}.Copy, Company: n.roster.Current, Lapsed: answers{n}.lapsed, Unseen: n.logClock.UnseenFor,
-		Progress: n.progress, Mail: answers{n}, Pauses: n.pauses, Now: n.Now, Log: n.Log,
+		Progress: n.progress, Mail: newInboxReader(n), Pauses: n.pauses, Now: n.Now, Log: n.Log,
 	}
 	n.modules.operator(&deps)
 	return admin.New(deps)

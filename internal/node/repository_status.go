@@ -16,7 +16,7 @@ func (n *Node) wireStatus(channels *channel.Router, m *meter.Meter) repository.S
 	return repository.StatusDeps{
 		Router: channels, Gauges: m.Gauges, Statements: m.Statements,
 		Inbox: func(ctx context.Context, handle string, limit int) (oldest []events.Mail, complete bool) {
-			waiting, complete := inboxes.oldestMail(ctx, handle, limit)
+			waiting, complete := inboxes.OldestMail(ctx, handle, limit)
 			for _, w := range waiting {
 				oldest = append(oldest, w.Mail)
 			}

@@ -40,7 +40,7 @@ func (n *Node) wireAskTimeout(jobs *jobhost.Host, meter *meter.Meter) module {
 		},
 		Expire: n.expireAsks,
 		Cursor: func(ctx context.Context, handle string) (events.CursorSnapshot, bool, error) {
-			c, found, err := answers{n}.inboxCursor(ctx, handle)
+			c, found, err := newInboxReader(n).Cursor(ctx, handle)
 			return c.CursorSnapshot, found && !c.Lost, err
 		},
 	}

@@ -80,7 +80,7 @@ func (n *Node) parkedMail(handle string, ids map[string]bool) error {
 }
 
 func (n *Node) waitingMail(ctx context.Context, handle string, ids map[string]bool) error {
-	cursor, _, err := answers{n}.inboxCursor(ctx, handle)
+	cursor, _, err := newInboxReader(n).Cursor(ctx, handle)
 	note := func(from uint64) (seq uint64) {
 		var m events.Message
 		if err == nil {

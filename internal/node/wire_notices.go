@@ -32,7 +32,7 @@ func (n *Node) wireNotices(
 		Sender: sender, Records: n.shell, Jobs: jobs, Log: n.Log,
 		Explainer: func(person string) notify.Explainer {
 			return &jobinfo.Reader{
-				Who: identity.OfPerson(person, identity.Decide), Company: n.company(), View: inboxes.View, Jobs: jobs, Inbox: inboxes.oldestMail,
+				Who: identity.OfPerson(person, identity.Decide), Company: n.company(), View: answers{n}.View, Jobs: jobs, Inbox: inboxes.OldestMail,
 				Records: n.turnRecords(), Memories: memories, Now: time.Now,
 			}
 		},

@@ -5,14 +5,14 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // serialLoad completes the load of a seat that does not read ahead, from the oldest of its unsettled mail. more
 // says that there is mail beyond that.
-func serialLoad(handle string, l turn.Load, mail []graph.Waiting, cursor events.CursorSnapshot, more bool, now time.Time) *model.Load {
+func serialLoad(handle string, l turn.Load, mail []inbox.Waiting, cursor events.CursorSnapshot, more bool, now time.Time) *model.Load {
 	l.Counted, l.Waiting = true, 0
 	seen, behind := map[string]bool{}, l.Running >= max(l.Concurrency, 1)
 	for _, w := range mail {

@@ -7,8 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/internal/node/admin"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -47,10 +47,10 @@ func TestSerialLoad(t *testing.T) {
 		if tc.failed > 0 {
 			cursor.Failed = events.FailedAttempt{Seqs: []uint64{1}, At: noon.Add(-tc.failed), Epoch: 2}
 		}
-		var waiting []graph.Waiting
+		var waiting []inbox.Waiting
 		for i, m := range tc.mail {
 			msg := events.Message{Seq: uint64(i + 1), At: noon.Add(time.Duration(i-100) * time.Second)}
-			waiting = append(waiting, graph.Waiting{Message: msg, Mail: events.Mail{Conversation: m.conversation}, Open: m.open})
+			waiting = append(waiting, inbox.Waiting{Message: msg, Mail: events.Mail{Conversation: m.conversation}, Open: m.open})
 		}
 		want := &model.Load{RunningTurns: tc.running, Concurrency: new(1), WaitingConversations: tc.waiting, MoreWaiting: tc.more, WaitsFor: tc.limit}
 		if tc.oldest > 0 {
@@ -88,7 +88,7 @@ func TestOlderHoldersRunOneTurn(t *testing.T) {
 
 // TestSeatThatIsAboutToMoveDoesNotBlameItsConcurrency: its inbox is counted like that of a serial seat, but it has free places.
 func TestSeatThatIsAboutToMoveDoesNotBlameItsConcurrency(t *testing.T) {
-	mail := []graph.Waiting{{}, {Open: events.OpenMail{Run: "r1"}}} // a sandbox holds up only its own conversation
+	mail := []inbox.Waiting{{}, {Open: events.OpenMail{Run: "r1"}}} // a sandbox holds up only its own conversation
 	got := admin.SerialLoad("dev", turn.Load{Running: 1, Concurrency: 3}, mail, events.CursorSnapshot{}, false, noon)
 	if *got.WaitingConversations != 2 || got.WaitsFor != nil {
 		t.Errorf("got %+v", got)
@@ -96,7 +96,7 @@ func TestSeatThatIsAboutToMoveDoesNotBlameItsConcurrency(t *testing.T) {
 }
 
 func TestIdleSeatOfUnknownConcurrencyDoesNotBlameIt(t *testing.T) {
-	if got := admin.SerialLoad("dev", turn.Load{}, make([]graph.Waiting, 1), events.CursorSnapshot{}, false, noon); got.WaitsFor != nil {
+	if got := admin.SerialLoad("dev", turn.Load{}, make([]inbox.Waiting, 1), events.CursorSnapshot{}, false, noon); got.WaitsFor != nil {
 		t.Errorf("it waits for %s", *got.WaitsFor)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/internal/memory/learning"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/projections/knowledge"
@@ -102,11 +103,11 @@ func (a answers) Await(ctx context.Context, handle, eventID string) (c projectio
 }
 
 // Cursors implements graph.Inboxes.
-func (a answers) Cursors(ctx context.Context, handles []string) (map[string]model.InboxCursor, error) {
+func (a answers) Cursors(ctx context.Context, handles []string) (map[string]inbox.Cursor, error) {
 	if a.history.streams[events.StreamCursor] == nil {
 		return nil, absent(events.StreamCursor)
 	}
-	found := map[string]model.InboxCursor{}
+	found := map[string]inbox.Cursor{}
 	for _, handle := range handles {
 		at, known := a.history.cursors[a.history.subjects.Cursor(handle, events.Inbox)]
 		if !known {
@@ -116,7 +117,7 @@ func (a answers) Cursors(ctx context.Context, handles []string) (map[string]mode
 		if err != nil {
 			return nil, err
 		}
-		if found[handle], err = model.CursorOf(a.history.subjects, m); err != nil {
+		if found[handle], err = inbox.CursorOf(a.history.subjects, m); err != nil {
 			return nil, err
 		}
 	}
@@ -136,8 +137,8 @@ func (a answers) Failing(context.Context) ([]string, error) {
 }
 
 // Waiting implements graph.Inboxes.
-func (a answers) Waiting(context.Context, string, uint64, int) ([]graph.Waiting, model.InboxCursor, bool, bool, error) {
-	return nil, model.InboxCursor{}, false, false, errMail
+func (a answers) Waiting(context.Context, string, uint64, int) ([]inbox.Waiting, inbox.Cursor, bool, bool, error) {
+	return nil, inbox.Cursor{}, false, false, errMail
 }
 
 // Parked implements graph.Inboxes.
@@ -258,7 +259,7 @@ func (none) Paused(context.Context, string, uint64) *model.PausedTurn {
 	return &model.PausedTurn{State: model.PausedTurnStateUnknown}
 }
 
-func (none) Kept(context.Context, []string) (map[string]graph.WaitingMail, error) {
+func (none) Kept(context.Context, []string) (map[string]inbox.Kept, error) {
 	return nil, errMail
 }
 

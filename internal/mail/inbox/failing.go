@@ -1,4 +1,4 @@
-package node
+package inbox
 
 import (
 	"context"
@@ -15,9 +15,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker/follow"
 )
 
-// failing lists the seats whose newest turn failed. Each call reads only what is new in CURSOR,
+// Failures lists the seats whose newest turn failed. Each call reads only what is new in CURSOR,
 // because reading the cursors of 10,000 seats takes half a second.
-type failing struct {
+type Failures struct {
 	mu    sync.Mutex
 	read  follow.Position // up to which the inboxes' cursors were read
 	seats map[string]bool
@@ -31,10 +31,10 @@ var (
 	errLags    = fmt.Errorf("%w: the replica of CURSOR that answers lacks the newest cursors; try again", events.ErrUnavailable)
 )
 
-func (f *failing) list(ctx context.Context, a answers) ([]string, error) {
+func (f *Failures) list(ctx context.Context, r *Reader) ([]string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	cursors := a.n.bulkLog().Stream(events.StreamCursor)
+	cursors := r.Bulk().Stream(events.StreamCursor)
 	info, err := cursors.Info(ctx)
 	if err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (f *failing) list(ctx context.Context, a answers) ([]string, error) {
 		f.seats = map[string]bool{}
 	}
 	if info.Last > f.read.Seq {
-		if err := f.readUpTo(ctx, a, info.Last); err != nil {
+		if err := f.readUpTo(ctx, r, info.Last); err != nil {
 			return nil, err
 		}
 	}
@@ -51,10 +51,10 @@ func (f *failing) list(ctx context.Context, a answers) ([]string, error) {
 	return slices.AppendSeq(seats, maps.Keys(f.seats)), nil
 }
 
-// readUpTo reads the inboxes' cursors that are new up to that position. A replica answers, which may lack
+// readUpTo reads the inboxes' cursors that are new up to that position. A replica *Reader, which may lack
 // the newest ones, so the leader says which is the last to wait for.
-func (f *failing) readUpTo(ctx context.Context, a answers, position uint64) error {
-	cursors, inboxes := a.n.bulkLog().Stream(events.StreamCursor), a.n.Store.Subjects().Cursor("*", events.Inbox)
+func (f *Failures) readUpTo(ctx context.Context, r *Reader, position uint64) error {
+	cursors, inboxes := r.Bulk().Stream(events.StreamCursor), r.Store.Subjects().Cursor("*", events.Inbox)
 	newest, err := cursors.Last(ctx, inboxes)
 	if err != nil && !errors.Is(err, events.ErrNotFound) {
 		return err
@@ -64,7 +64,7 @@ func (f *failing) readUpTo(ctx context.Context, a answers, position uint64) erro
 		defer cancel()
 		err := cursors.Follow(ctx, f.read.Seq+1, []string{inboxes}, func(batch []events.Message, _ bool) error {
 			for _, m := range batch {
-				if err := f.note(a, m); err != nil {
+				if err := f.note(r, m); err != nil {
 					return err
 				}
 			}
@@ -82,8 +82,8 @@ func (f *failing) readUpTo(ctx context.Context, a answers, position uint64) erro
 }
 
 // note updates the seat of the cursor that m is the newest message of.
-func (f *failing) note(a answers, m events.Message) error {
-	c, err := a.cursorOf(m)
+func (f *Failures) note(r *Reader, m events.Message) error {
+	c, err := CursorOf(r.Store.Subjects(), m)
 	if err != nil {
 		return err
 	}
