@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/gofrs/flock"
 )
 
 const (
@@ -23,32 +23,29 @@ const (
 // lockDir takes the exclusive lock that Badger itself would take, so other tools
 // stay out too, and waits a bounded time for a predecessor that is stopping. The
 // lock goes with the process; a file left behind does no harm.
-func lockDir(ctx context.Context, dir string, wait time.Duration) (*os.File, error) {
-	f, err := os.Open(dir)
-	if err != nil {
-		return nil, err
+func lockDir(ctx context.Context, dir string, wait time.Duration) (*flock.Flock, error) {
+	lock := flock.New(dir, flock.SetFlag(os.O_RDONLY))
+	locked, err := lock.TryLock() // also if there is no time to wait
+	if err == nil && !locked {
+		waiting, cancel := context.WithTimeout(ctx, wait)
+		defer cancel()
+		_, err = lock.TryLockContext(waiting, lockRetry)
 	}
-	deadline := time.Now().Add(wait)
-	for {
-		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-		if err == nil {
-			pid := []byte(strconv.Itoa(os.Getpid()) + "\n")
-			if err := os.WriteFile(filepath.Join(dir, lockFile), pid, 0o600); err != nil {
-				return nil, errors.Join(err, f.Close())
-			}
-			return f, nil
-		}
-		if !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR) {
-			return nil, errors.Join(fmt.Errorf("lock projection store %s: %w", dir, err), f.Close())
-		}
-		if time.Now().After(deadline) {
-			return nil, errors.Join(fmt.Errorf("projection store %s is in use by %s: stop it, or give this node a data directory of its own",
-				dir, holder(dir)), f.Close())
-		}
-		if !retry.Sleep(ctx, lockRetry) {
-			return nil, errors.Join(context.Cause(ctx), f.Close())
-		}
+
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	case errors.Is(err, context.DeadlineExceeded):
+		return nil, fmt.Errorf("projection store %s is in use by %s: stop it, or give this node a data directory of its own", dir, holder(dir))
+	case err != nil:
+		return nil, fmt.Errorf("lock projection store %s: %w", dir, err)
 	}
+
+	if err := os.WriteFile(filepath.Join(dir, lockFile), []byte(strconv.Itoa(os.Getpid())+"\n"), 0o600); err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+
+	return lock, nil
 }
 
 func holder(dir string) string {
@@ -60,7 +57,7 @@ func holder(dir string) string {
 }
 
 // unlockDir lets go of the directory.
-func unlockDir(f *os.File) error {
+func unlockDir(f *flock.Flock) error {
 	if f == nil { // the store is in memory
 		return nil
 	}

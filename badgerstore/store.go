@@ -4,8 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
+
+	"github.com/gofrs/flock"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/streams"
@@ -19,7 +20,7 @@ var ErrClosed = errors.New("the projection store is closed")
 type Store struct {
 	dir  string
 	opts Options
-	lock *os.File
+	lock *flock.Flock
 
 	// writer is held by the goroutine that changes rows or replaces the database. Taken
 	// before mu and before whole.
@@ -56,7 +57,7 @@ type streamCopy struct {
 	following  bool
 }
 
-func newStore(dir string, opts Options, lock *os.File, l *life, cps map[events.Stream]Checkpoint) *Store {
+func newStore(dir string, opts Options, lock *flock.Flock, l *life, cps map[events.Stream]Checkpoint) *Store {
 	s := &Store{
 		dir: dir, opts: opts, lock: lock, life: l,
 		copies:  map[events.Stream]*streamCopy{},

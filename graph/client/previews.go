@@ -1,7 +1,6 @@
 package client
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"io"
@@ -10,10 +9,12 @@ import (
 	"path"
 	"strconv"
 	"strings"
+
+	"github.com/tmaxmax/go-sse"
 )
 
-// maxEventLine bounds a server-sent event. The text of a preview is at most 1 MiB, before JSON escapes it.
-const maxEventLine = 8 << 20
+// maxEvent bounds a server-sent event. The text of a preview is at most 1 MiB, before JSON escapes it.
+const maxEvent = 8 << 20
 
 // OthersID returns the node's refusal if a mail's id belongs to another sender or conversation. Any other error means that
 // this is not known, as when the node has no result under the id. Nodes of earlier releases do not know the question, and give nil.
@@ -80,15 +81,13 @@ func (cl *Client) previews(ctx context.Context, handle, id string, query url.Val
 		return err
 	}
 	defer body.Close()
-	lines := bufio.NewScanner(body)
-	lines.Buffer(nil, maxEventLine)
-	for name := ""; lines.Scan(); {
-		switch field, value, _ := strings.Cut(lines.Text(), ": "); field {
-		case "event":
-			name = value
-		case "data":
-			fn(name, []byte(value))
+
+	for event, err := range sse.Read(body, &sse.ReadConfig{MaxEventSize: maxEvent}) {
+		if err != nil {
+			return err
 		}
+		fn(event.Type, []byte(event.Data))
 	}
-	return lines.Err()
+
+	return nil
 }

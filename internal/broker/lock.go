@@ -10,9 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
-	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/gofrs/flock"
 )
 
 // lockRetry is how often a held lock is tried again.
@@ -20,7 +18,7 @@ const lockRetry = 100 * time.Millisecond
 
 // Lock holds a data directory for this process. The kernel drops it with the
 // process, so the file of a killed process does not block the next one.
-type Lock struct{ file *os.File }
+type Lock struct{ file *flock.Flock }
 
 // LockedError: another process uses the data directory.
 type LockedError struct {
@@ -44,59 +42,38 @@ func LockDir(ctx context.Context, dir string, wait time.Duration) (*Lock, error)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory %s cannot be made: %w", dir, err)
 	}
+
 	path := filepath.Join(dir, "LOCK")
-	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return nil, fmt.Errorf("data directory %s cannot be written to by this user: %w", dir, err)
+	file := flock.New(path, flock.SetFlag(os.O_RDWR|os.O_CREATE))
+	locked, err := file.TryLock() // also if there is no time to wait
+	if err == nil && !locked {
+		waiting, cancel := context.WithTimeout(ctx, wait)
+		defer cancel()
+		_, err = file.TryLockContext(waiting, lockRetry)
 	}
-	if err := flock(ctx, file, wait); err != nil {
-		pid := holder(file)
-		_ = file.Close()
-		if errors.Is(err, unix.EWOULDBLOCK) {
-			return nil, &LockedError{Dir: dir, PID: pid}
-		}
-		return nil, fmt.Errorf("lock data directory %s: %w", dir, err)
+
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		return nil, &LockedError{Dir: dir, PID: holder(path)}
+	case errors.Is(err, context.Canceled):
+		return nil, fmt.Errorf("lock data directory %s: %w", dir, context.Cause(ctx))
+	case err != nil:
+		return nil, fmt.Errorf("data directory %s cannot be written to and locked by this user: %w", dir, err)
 	}
-	if err := writePID(file); err != nil {
+
+	if err := os.WriteFile(path, []byte(strconv.Itoa(os.Getpid())+"\n"), 0o600); err != nil {
 		_ = file.Close()
 		return nil, fmt.Errorf("data directory %s cannot be written to: %w", dir, err)
 	}
+
 	return &Lock{file}, nil
 }
 
-func flock(ctx context.Context, file *os.File, limit time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	for {
-		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		switch {
-		case errors.Is(err, unix.EINTR):
-		case !errors.Is(err, unix.EWOULDBLOCK):
-			return err
-		case !retry.Sleep(ctx, lockRetry):
-			if cause := context.Cause(ctx); !errors.Is(cause, context.DeadlineExceeded) {
-				return cause
-			}
-			return err
-		}
-	}
-}
+// holder returns the process id in a lock file, or 0.
+func holder(path string) int {
+	text, _ := os.ReadFile(path)
+	pid, _ := strconv.Atoi(strings.TrimSpace(string(text)))
 
-func writePID(file *os.File) error {
-	if err := file.Truncate(0); err != nil {
-		return err
-	}
-	_, err := file.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
-	return err
-}
-
-func holder(file *os.File) int {
-	buf := make([]byte, 20)
-	n, _ := file.ReadAt(buf, 0)
-	pid, err := strconv.Atoi(strings.TrimSpace(string(buf[:n])))
-	if err != nil {
-		return 0
-	}
 	return pid
 }
 

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -15,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/gofrs/flock"
 
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/lib/display"
@@ -87,14 +90,13 @@ func takeName(ctx context.Context, name string) (io.Closer, error) {
 	if !platform.Portable {
 		return new(net.ListenConfig).Listen(ctx, "unix", "@"+name)
 	}
-	file, err := os.OpenFile(filepath.Join(os.TempDir(), name), os.O_RDONLY|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
-	if err != nil {
-		return nil, err
+
+	lock := flock.New(filepath.Join(os.TempDir(), name), flock.SetFlag(os.O_RDONLY|os.O_CREATE|syscall.O_NOFOLLOW))
+	if locked, err := lock.TryLock(); err != nil || !locked {
+		return nil, cmp.Or[error](err, syscall.EWOULDBLOCK)
 	}
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return file, nil
+
+	return lock, nil
 }
 
 // dataDirID reads the directory's id, or mints it. Earlier builds could leave an empty file after a power cut.

@@ -21,6 +21,7 @@ var coreLibraries = []string{
 	"github.com/nats-io/", "github.com/ThreeDotsLabs/watermill", "github.com/dgraph-io/",
 	"github.com/segmentio/encoding", "github.com/klauspost/compress", "github.com/google/uuid", "github.com/mattn/go-isatty",
 	"golang.org/x/sync", "golang.org/x/sys", "golang.org/x/time", "github.com/minio/highwayhash",
+	"github.com/gofrs/flock", "github.com/cenkalti/backoff",
 
 	// for the company file
 	"github.com/goccy/go-yaml", "github.com/agnivade/levenshtein", "cel.dev/cel-go", "github.com/hashicorp/golang-lru/v2",

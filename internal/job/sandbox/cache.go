@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -14,6 +15,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/gofrs/flock"
 
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
@@ -157,9 +160,9 @@ func cacheVariables(shared string, own map[string]string) []string {
 
 // useCache keeps a cache from being deleted until release is called, or this process ends.
 func useCache(cache string) (release func(), err error) {
-	lock, err := flock(cache, syscall.LOCK_SH)
-	if err != nil {
-		return nil, err
+	lock := folderLock(cache)
+	if locked, err := lock.TryRLock(); err != nil || !locked {
+		return nil, fmt.Errorf("lock %s: %w", cache, cmp.Or[error](err, syscall.EWOULDBLOCK))
 	}
 
 	return func() {
@@ -168,18 +171,8 @@ func useCache(cache string) (release func(), err error) {
 	}, nil
 }
 
-// flock locks a folder without waiting. Closing the file unlocks it.
-func flock(dir string, how int) (*os.File, error) {
-	f, err := os.Open(dir)
-	if err != nil {
-		return nil, err
-	}
-	if err := syscall.Flock(int(f.Fd()), how|syscall.LOCK_NB); err != nil {
-		return nil, errors.Join(fmt.Errorf("lock %s: %w", dir, err), f.Close())
-	}
-
-	return f, nil
-}
+// folderLock returns the lock on a folder, which is not taken yet.
+func folderLock(dir string) *flock.Flock { return flock.New(dir, flock.SetFlag(os.O_RDONLY)) }
 
 // retireFullCache gives the role's new launches an empty cache if the current one is too large. If ctx ends first, that one stays.
 func (l *Local) retireFullCache(ctx context.Context, ref Ref) {
@@ -235,7 +228,7 @@ func (c *caches) retire(cache string) bool {
 // sweepCaches deletes the caches that are not needed any more. That can take minutes, so a node that stops does not wait for it.
 // The deletion then ends with the process, and the next sweep deletes the rest.
 func (l *Local) sweepCaches(ctx context.Context) {
-	unneeded := map[string]*os.File{}
+	unneeded := map[string]*flock.Flock{}
 	for _, role := range foldersIn(l.CacheDir) {
 		maps.Copy(unneeded, l.caches.lockUnneeded(role))
 	}
@@ -259,19 +252,19 @@ func (l *Local) sweepCaches(ctx context.Context) {
 }
 
 // lockUnneeded returns a role's caches that no launch uses or will get, each with its exclusive lock.
-func (c *caches) lockUnneeded(role string) map[string]*os.File {
+func (c *caches) lockUnneeded(role string) map[string]*flock.Flock {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	unneeded := map[string]*os.File{}
+	unneeded := map[string]*flock.Flock{}
 	for _, cache := range foldersIn(role) {
 		isCurrent := cache == currentCache(role)
 		if info, err := os.Stat(cache); err != nil || (isCurrent && time.Since(info.ModTime()) < keepUnusedCache) {
 			continue
 		}
 
-		lock, err := flock(cache, syscall.LOCK_EX)
-		if err != nil {
+		lock := folderLock(cache)
+		if locked, err := lock.TryLock(); err != nil || !locked {
 			continue
 		}
 		if isCurrent && os.Remove(filepath.Join(role, currentLink)) != nil {

@@ -5,23 +5,14 @@ import (
 	"context"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/lib/timing"
+	"github.com/cenkalti/backoff/v7"
 )
 
-// Pauses are the pauses of one loop. They are not safe for concurrent use.
-type Pauses struct{ last, first, limit time.Duration }
-
-// Backoff returns pauses that double from first up to limit.
-func Backoff(first, limit time.Duration) *Pauses { return &Pauses{first: first, limit: limit} }
-
-// NextBackOff returns the next pause.
-func (p *Pauses) NextBackOff() time.Duration {
-	p.last = timing.Double(p.last, p.first, p.limit)
-	return p.last
+// Backoff returns the pauses of one loop, which double from first up to limit. They have no jitter, so that a run in
+// virtual time is repeatable. They are not safe for concurrent use.
+func Backoff(first, limit time.Duration) *backoff.ExponentialBackOff {
+	return &backoff.ExponentialBackOff{InitialInterval: first, Multiplier: 2, MaxInterval: limit}
 }
-
-// Reset makes the pauses begin again with the first.
-func (p *Pauses) Reset() { p.last = 0 }
 
 // Sleep reports whether d passed before ctx ended. If both fall on one instant, as they do in virtual time, d has
 // passed: the answer must not depend on which goroutine runs first.
