@@ -5,19 +5,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
-	"testing"
 	"time"
-
-	"github.com/seat-tenure/tenure/events/level"
 )
 
 var desks = []string{"d1", "d2", "d3"}
 
 // builders has a seat for each round of an upgrade, because a seat takes no further mail while its sandbox runs.
 var builders = []string{"b1", "b2", "b3"}
-
-const levelThreeRole = "  - {handle: priced, runner: {exec: [cat]}, price: {input: 1, output: 2, cache_write: 3}}\n"
 
 // approval is a job that a desk has opened for a mail.
 type approval struct {
@@ -127,7 +121,7 @@ func jobRoles() (roles string) {
 // upgradeUnderApprovals takes the nodes from a release to this build one at a time under mail and approvals, back, and
 // forward again. Then it raises the level and applies file. Approvals are opened and decided throughout. Besides, some
 // are opened while every node runs one build, and wait until every node runs the other, or until the level has risen.
-// From level 5 on, each round first launches a sandbox, whose command runs until the level has risen.
+// Each round first launches a sandbox, whose command runs until the level has risen.
 func (c *cluster) upgradeUnderApprovals(release build, file string, mixed func(*node)) {
 	finishMail, stopApproving := c.sendMail(), c.keepApproving()
 
@@ -142,34 +136,15 @@ func (c *cluster) upgradeUnderApprovals(release build, file string, mixed func(*
 	oldest := openSome("oldest")
 	for round, b := range []build{current, release, current} {
 		waiting := openSome(fmt.Sprint("round", round))
-		if levels[release] >= level.Five {
-			c.launch(builders[round])
-		}
+		c.launch(builders[round])
 		c.roll(b, mixed)
 		c.settle(waiting)
 	}
 	c.upgrade(file)
 	c.settle(oldest)
 
-	var built []string
-	if levels[release] >= level.Five {
-		built = c.endSandboxes()
-	}
+	built := c.endSandboxes()
 
 	finishMail()
 	c.wantDecidedOnce(append(all, stopApproving()...), built)
-}
-
-// The level rises from 2.
-func TestRollingUpgradeUnderApprovals(t *testing.T) {
-	needBuilds(t)
-	skipOlderIfShort(t, third)
-
-	c := relaySite(t, jobRoles()).cluster(third)
-	c.write("newest.yaml", strings.Join(c.lines("newer.yaml"), "\n")+"\n"+levelThreeRole)
-	c.upgradeUnderApprovals(third, "newest.yaml", func(n *node) {
-		n.refuses("company apply newest.yaml --reason r", "NEEDS_UPGRADE")
-		n.do("company apply newer.yaml --reason r") // the release's nodes then run a revision that this build has stored
-	})
-	c.wantLegalHistory()
 }

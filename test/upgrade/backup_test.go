@@ -14,9 +14,6 @@ func TestBackupOfTheSecondRelease(t *testing.T) {
 	n := newSite(t, secondCompany).node("n").start(second).ready()
 	n.storeMail()
 	n.do("send keeper --id fact --wait")
-	if out, err := n.try(t.Context(), current, "backup create --file backup"); err == nil || !strings.Contains(err.Error(), "too old") {
-		t.Errorf("a backup through the old node: %v\n%s", err, out)
-	}
 	n.stop(syscall.SIGTERM)
 	backup := func(args ...string) {
 		must(t, n.dir, append([]string{current.program(), "backup", args[0], "--data-dir", "n.data", "--file", "backup"}, args[1:]...)...)
@@ -32,13 +29,13 @@ func TestBackupOfTheSecondRelease(t *testing.T) {
 	if out, err := run(t.Context(), n.dir, append([]string{second.program()}, n.flags...)...); err == nil || !strings.Contains(err.Error(), "format is 2") {
 		t.Errorf("the release knows no epoch floor, and must refuse the restored log: %v\n%s", err, out)
 	}
-	n.start(current).ready().do("backup create --file at-level-1")
+	n.start(current).ready().do("backup create --file raised")
 	n.wantMail(second)
 	n.await("memory recall keeper ferry", "leaves at noon")
 }
 
 // backUpAndRestore has the node's release back up its running fleet. This build restores that on an empty disk, starts,
-// and writes a backup that the release can read.
+// and writes a backup. If there is a way back, the release can read that.
 func (n *node) backUpAndRestore(restoreFlags ...string) {
 	release := n.build
 	n.do("backup create --file backup")
@@ -50,7 +47,7 @@ func (n *node) backUpAndRestore(restoreFlags ...string) {
 	restore := []string{current.program(), "backup", "restore", "--data-dir", "n.data", "--file", "backup", "--reason", "test"}
 	must(n.t, n.dir, append(restore, restoreFlags...)...)
 	n.start(current).ready().do("backup create --file restored")
-	must(n.t, n.dir, release.program(), "backup", "verify", "--file", "restored")
+	must(n.t, n.dir, release.wayBack().program(), "backup", "verify", "--file", "restored")
 }
 
 func TestBackupOfLaterReleases(t *testing.T) {

@@ -315,7 +315,7 @@ providers: {local: {api: openai-chat, url: "%s/v1/chat/completions"}}
 
 // Released commands work with the program and the node of either build, and keep their JSON keys.
 func TestReleasedCommandsAcrossBuilds(t *testing.T) {
-	eachUpgrade(t, promised, func(t *testing.T, release build) {
+	eachOf(t, rollable, func(t *testing.T, release build) {
 		for command, help := range helps(t, release) {
 			if !subcommands.MatchString(help) && !slices.Contains(uncalled, command) && !strings.Contains("\n"+releasedCalls[release], "\n"+command) {
 				t.Errorf("releasedCalls lacks %s", command)
@@ -382,15 +382,9 @@ var offline = []string{"company import-openapi", "company schema", "provider che
 // Each command that is newer than the node works, or says that the node is too old. It is called as in its
 // first plain example.
 func TestNewCommandsAgainstAnOlderNode(t *testing.T) {
-	eachRelease(t, func(t *testing.T, release build) {
-		company := "roles: [{handle: writer, runner: $note}]"
-		if release != second { // which has no estate
-			company += "\nestate: {}"
-		}
+	eachOf(t, rollable, func(t *testing.T, release build) {
+		const company = "roles: [{handle: writer, runner: $note}]\nestate: {}"
 		n, released := newSite(t, company).node("n").start(release).ready(), helps(t, release)
-		if release == second {
-			n.refuses("fleet upgrade", "too old")
-		}
 		for command, help := range helps(t, current) {
 			if _, old := released[command]; old || slices.Contains(offline, command) || strings.Contains(help, "tenure "+command+" [command]") {
 				continue

@@ -106,8 +106,8 @@ func (s site) validate(b build, text string) string {
 	return err.Error()
 }
 
-// A document passes at a release's level exactly if the release reads it. Declared keys do not show that:
-// an old key may have gained a new spelling.
+// This build reads every document that a release reads. At the level of a release that may run beside it, it accepts no other.
+// Declared keys do not show that: an old key may have gained a new spelling.
 func TestDocumentsOfEachLevel(t *testing.T) {
 	eachRelease(t, func(t *testing.T, release build) {
 		s := site{t, t.TempDir()}
@@ -117,7 +117,10 @@ func TestDocumentsOfEachLevel(t *testing.T) {
 			if now == nil {
 				now = company.CheckLevel([]byte(text), levels[release])
 			}
-			if (before == valid) != (now == nil) {
+
+			lost := before == valid && now != nil
+			unreadable := before != valid && now == nil && slices.Contains(rollable, release)
+			if lost || unreadable {
 				t.Errorf("%sthe release: %v\nthis build: %v", text, before, now)
 			}
 		}

@@ -137,7 +137,7 @@ func (c *customers) wantWorkedOnce(names ...string) {
 	c.do("audit")
 }
 
-// The release and this build take turns on one data directory, and then the level rises.
+// The release and this build take turns on one data directory, as far as there is a way back.
 func TestCustomersOfLaterReleases(t *testing.T) {
 	eachUpgrade(t, []build{fourth, fifth, sixth, seventh}, takeTurnsWithCustomers)
 }
@@ -156,7 +156,7 @@ func takeTurnsWithCustomers(t *testing.T, release build) {
 	restart(current)
 	c.finish("alpha")
 	c.store("bravo")
-	restart(release)
+	restart(release.wayBack())
 	c.finish("bravo")
 	c.store("charlie")
 	restart(current)

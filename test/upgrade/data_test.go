@@ -59,7 +59,7 @@ func (n *node) storeMemory() {
 func (n *node) wantMail(release build) {
 	for _, b := range []build{release, current} {
 		n.await("seat show idle -o json", `"HELD"`)
-		n.do("fleet -o json", fmt.Sprint("\n  \"level\": ", levels[b]))
+		n.do("fleet -o json", fmt.Sprint("\n  \"level\": ", max(levels[b], level.Floor)))
 		n.do("seat show idle -o json", `"paused": true`)
 		n.do("inbox ls idle -o json", `"w1"`, `"w2"`)
 		n.do("inbox peek idle -o json", "waiting")
@@ -102,7 +102,7 @@ func TestDataOfTheFirstRelease(t *testing.T) {
 	}
 }
 
-// A node is killed in the middle of a turn. This build goes on, hands the data back, and takes it for good.
+// A node is killed in the middle of a turn. This build goes on, hands the data back if it can, and takes it for good.
 func TestDataOfLaterReleases(t *testing.T) {
 	eachUpgrade(t, promised, func(t *testing.T, release build) {
 		n := newSite(t, companies[release]).node("n").start(release).ready()
@@ -124,13 +124,13 @@ func TestDataOfLaterReleases(t *testing.T) {
 		if orders, mail := n.lines("orders"), n.lines("sink"); len(orders) != 1 || len(mail) != 4 {
 			t.Errorf("VIOLATION: the cut turn acted twice: orders %q, mail %q", orders, mail)
 		}
-		// The release reads what this build has added.
+		// A release to which there is a way back reads what this build has added.
 		n.do("send keeper --from chat:ada --conversation c --wait")
 		if office {
 			n.finishOffice("before", "done")
 			n.storeOffice("between")
 		}
-		n.stop(syscall.SIGTERM).start(release).ready().do("send keeper --wait")
+		n.stop(syscall.SIGTERM).start(release.wayBack()).ready().do("send keeper --wait")
 		if office {
 			n.finishOffice("between", "done")
 			n.storeOffice("after")

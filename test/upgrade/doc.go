@@ -2,6 +2,6 @@
 // and fleets that mix them. Most tests need builds of the releases from the git history, so `make ci-full ONLY=upgrade`
 // runs them. `make test` only opens the data and the backup in testdata/releases, and tests the comparisons.
 //
-// With -short, as in `make ci ONLY=upgrade`, only the newest release runs in one fleet with this build, and a test that starts
+// Only the newest release runs in one fleet with this build. With -short, as in `make ci ONLY=upgrade`, a test that starts
 // nodes of one release after another takes only the newest. The schema, the flags and the keys are still checked for every release.
 package upgrade

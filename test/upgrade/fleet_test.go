@@ -3,7 +3,6 @@ package upgrade_test
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,8 +17,8 @@ import (
 
 var relays = []string{"s1", "s2", "s3", "s4", "s5"}
 
-// relaySite has seats that pass each mail on to a sixth, and further roles. newer.yaml is the same company with a
-// key of level 2.
+// relaySite has seats that pass each mail on to a sixth, and further roles. newer.yaml is the same company with one
+// more key.
 func relaySite(t *testing.T, roles string) site {
 	company := "servers: {shop: $shop}\nroles:\n  - {handle: sink, runner: $note}\n"
 	for _, seat := range relays {
@@ -159,74 +158,22 @@ func (n *node) awaitWork() {
 	}
 }
 
-// Three nodes go to this build one at a time under mail, back, and forward again. Then the level rises from 1.
+// Three nodes go to this build one at a time under mail, back, and forward again. They have come to the newest release from the one
+// before, and nobody has run `tenure fleet upgrade`. So the first node of this build raises the level beside the two others.
 func TestRollingUpgradeUnderMail(t *testing.T) {
 	needBuilds(t)
-	skipOlderIfShort(t, second)
 
-	c := relaySite(t, "").cluster(second)
+	c := relaySite(t, "").cluster(sixth)
+	for _, n := range c.nodes {
+		n.stop(syscall.SIGTERM).start(newestRelease).ready()
+	}
+	c.nodes[0].do("fleet -o json", fmt.Sprint("\n  \"level\": ", levels[sixth]))
+
 	finishMail := c.sendMail()
-	for _, b := range []build{current, second, current} {
-		c.roll(b, func(n *node) { n.refuses("company apply newer.yaml --reason r", "NEEDS_UPGRADE") })
+	for _, b := range []build{current, newestRelease, current} {
+		c.roll(b, func(*node) { c.nodes[2].await("fleet -o json", fmt.Sprint("\n  \"level\": ", level.Floor)) })
 	}
 	c.upgrade("newer.yaml")
 	finishMail()
 	c.wantLegalHistory()
-}
-
-// An old node keeps no seat, whether it sleeps through the upgrade, starts during it, or starts after it.
-// A node of the current level is not old, so -short takes the newest release below that level.
-func TestOldNodesKeepNoSeat(t *testing.T) {
-	old := slices.DeleteFunc(slices.Clone(promised), func(release build) bool { return !release.belowCurrent() })
-	if testing.Short() {
-		old = old[len(old)-1:]
-	}
-
-	eachOf(t, old, oldNodesKeepNoSeat)
-}
-
-func oldNodesKeepNoSeat(t *testing.T, release build) {
-	s := relaySite(t, "")
-	flags := []string{"--stream-type", "external", "--stream-urls", natstest.R1(t).Server(0).NodeURL(),
-		"--coordination-type", "embedded-kv", "--coordination-lease-ttl-seconds", "6"}
-	sleeper := s.node("sleeper", flags...).start(release).ready()
-	sleeper.do("send s1 --wait")
-	a := s.node("a", append(flags, "--company", "newer.yaml")...).start(current).ready()
-	eventually(t, "the log of its start has been read", func() bool { return len(a.logged("msg=node_started ")) > 0 })
-	refused := len(a.logged("company_file_needs_upgrade.*tenure fleet upgrade")) == 1
-	if applied := strings.Contains(a.do("company show"), "timezone"); applied == refused || applied != (levels[release] >= level.Two) {
-		t.Errorf("a start with a file of level 2 at level %d: applied: %v, said what to run: %v", levels[release], applied, refused)
-	}
-	// While b has its node id, the starter has read the company and cannot claim its presence.
-	b := s.node("b", flags...).start(current).ready()
-	starter := s.node("starter", append(flags, "--node-id", "b")...).start(release)
-	eventually(t, "the starter waits", func() bool { return len(starter.logged("node_id_in_use")) > 0 })
-
-	a.refuses("fleet upgrade", "by sleeper:")
-	sleeper.process.Signal(syscall.SIGSTOP)
-	a.await("fleet upgrade", "accepted")
-	b.stop(syscall.SIGTERM)
-	sleeper.process.Signal(syscall.SIGCONT)
-	for _, id := range []string{"sleeper", "b"} {
-		eventually(t, id+" is fenced", func() bool { return len(a.logged("older_node_fenced lease=node:"+id+" ")) > 0 })
-	}
-	// Both still run, and must not be left a share.
-	eventually(t, "a has every seat", func() bool { return strings.Count(a.do("seat ls --node a --state HELD -o jsonl"), "\n") == 6 })
-	turns := len(sleeper.logged("turn_started"))
-	a.stop(syscall.SIGTERM).start(current).ready().do("company show", "timezone")
-	for _, seat := range relays {
-		a.do("send " + seat + " --wait")
-	}
-	if len(sleeper.logged("turn_started")) != turns || len(starter.logged("turn_started")) != 0 {
-		t.Error("an old node ran a turn after the upgrade")
-	}
-	if _, err := sleeper.try(t.Context(), release, "company apply company.yaml --reason r"); err == nil {
-		t.Error("an old node applied a revision")
-	}
-	late := s.node("late", flags...).start(release)
-	eventually(t, "an old build refuses to start", late.process.Ended)
-	if len(late.logged(fmt.Sprintf(`"company-applied" version "%d" is not known`, levels[current]))) == 0 {
-		t.Error("the old build did not say why it does not start")
-	}
-	a.do("audit")
 }

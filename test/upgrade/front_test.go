@@ -239,20 +239,12 @@ func (c *cluster) serveCustomers(f *front) (finish func()) {
 }
 
 // Three nodes go to this build one at a time under web chat, e-mail and approvals, back, and forward again. Then the
-// level rises, if the release's is lower. From level 5 on, sandboxes run throughout.
+// level rises, if the release's is lower. Sandboxes run throughout.
 func TestRollingUpgradeUnderCustomers(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
-
-	// One after the other, because two busy clusters would starve a small machine.
-	for _, release := range []build{fourth, fifth, sixth, seventh} {
-		t.Run(string(release), func(t *testing.T) { upgradeUnderCustomers(t, release) })
-	}
+	eachOf(t, rollable, upgradeUnderCustomers)
 }
 
 func upgradeUnderCustomers(t *testing.T, release build) {
-	skipOlderIfShort(t, release)
-
 	f, roles := newFront(t)
 	f.site = relaySite(t, roles+jobRoles())
 	f.storePassword()

@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 )
 
-// A conversation that the release began goes on with what it knew: before the level rises, after it, and on the way back.
+// A conversation that the release began goes on with what it knew.
 func TestConversationOfTheThirdRelease(t *testing.T) {
 	needBuilds(t)
 	t.Parallel()
@@ -41,12 +41,12 @@ func TestConversationOfTheThirdRelease(t *testing.T) {
 			}
 		}
 	}
-	for _, b := range []build{third, current, third, current} {
+	for _, b := range []build{third, third, current, current} {
 		n.start(b).ready()
 		say()
 		n.stop(syscall.SIGTERM)
 	}
-	n.start(current).ready().do("fleet upgrade")
+	n.start(current).ready()
 	say()
 	say()
 	n.do("turn show desk m6", "word-6")

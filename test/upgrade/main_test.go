@@ -58,6 +58,9 @@ var levels = map[build]int{
 // promised lists the releases whose interfaces are promised to stay.
 var promised = []build{second, third, fourth, fifth, sixth, seventh}
 
+// rollable lists the releases that may run beside this build, and to which a fleet can go back.
+var rollable = []build{newestRelease}
+
 // eachRelease runs a parallel subtest for each promised release.
 func eachRelease(t *testing.T, test func(t *testing.T, release build)) {
 	t.Helper()
@@ -98,6 +101,14 @@ func (b build) program() string {
 // belowCurrent reports whether a release lacks the current build's feature level. Only then can the level rise, and
 // only then does that shut the release out.
 func (b build) belowCurrent() bool { return levels[b] < levels[current] }
+
+// wayBack returns the build that a test goes back to after this one has run: the release, if a fleet can go back to it.
+func (b build) wayBack() build {
+	if slices.Contains(rollable, b) {
+		return b
+	}
+	return current
+}
 
 func TestMain(m *testing.M) {
 	subprocess.KeepIfAsked()

@@ -149,7 +149,7 @@ func (s *support) wantTotalUsedUp() {
 	wantOnce(s.t, "orders", s.ordered(), s.cases)
 }
 
-// The release and this build take turns on one data directory, and then the level rises.
+// The release and this build take turns on one data directory, as far as there is a way back.
 func TestSupportOfLaterReleases(t *testing.T) {
 	eachUpgrade(t, []build{fifth, sixth, seventh}, takeTurnsWithSupport)
 }
@@ -163,7 +163,7 @@ func takeTurnsWithSupport(t *testing.T, release build) {
 	s.finish("alpha")
 	s.store("bravo")
 
-	s.stop(syscall.SIGTERM).start(release).ready()
+	s.stop(syscall.SIGTERM).start(release.wayBack()).ready()
 	s.finish("bravo")
 	s.store("charlie")
 

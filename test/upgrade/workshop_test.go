@@ -166,7 +166,7 @@ func (w *workshop) wantWorkedOnce() {
 	w.do("audit")
 }
 
-// The release and this build take turns on one data directory and one archive, and then the level rises if it can.
+// The release and this build take turns on one data directory and one archive, as far as there is a way back.
 func TestWorkshopOfReleases(t *testing.T) { eachUpgrade(t, workshopReleases, takeTurnsInWorkshop) }
 
 func takeTurnsInWorkshop(t *testing.T, release build) {
@@ -178,10 +178,10 @@ func takeTurnsInWorkshop(t *testing.T, release build) {
 	w.finish("alpha")
 	w.store("bravo")
 
-	w.stop(syscall.SIGTERM).start(release).ready()
+	w.stop(syscall.SIGTERM).start(release.wayBack()).ready()
 	w.finish("bravo")
 	w.store("charlie")
-	w.compare(release, []string{"audit" + inArchive, "call ls ops" + inArchive, "seat who ops" + inArchive, "job ls"})
+	w.compare(release.wayBack(), []string{"audit" + inArchive, "call ls ops" + inArchive, "seat who ops" + inArchive, "job ls"})
 
 	w.stop(syscall.SIGTERM).start(current).ready()
 	w.do("fleet upgrade")
