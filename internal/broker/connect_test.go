@@ -1,7 +1,6 @@
 package broker_test
 
 import (
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -10,18 +9,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/server"
 )
-
-func single(t *testing.T, listen string) *server.Server {
-	t.Helper()
-	s, err := server.Start(t.Context(), server.Config{
-		Name: "n1", StoreDir: filepath.Join(t.TempDir(), "jetstream"), Prefix: "crewlet", Listen: listen,
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(s.Shutdown)
-	return s
-}
 
 func inProcess(t *testing.T, s *server.Server) *broker.JetStream {
 	t.Helper()

@@ -180,7 +180,10 @@ func TestRefusedNodeLogsOnce(t *testing.T) {
 	}
 	defer conn.Close()
 	again := conn.Reconnected()
-	b.Change(0, func(c *server.Config) { c.Secret, c.Log = "other", slog.New(serverLog) })
+	b.Change(0, func(c *server.Config) {
+		c.Secret = "other"
+		c.Log = slog.New(serverLog)
+	})
 	serverLog.await(t, "refused by the server", 3)
 	node.await(t, "broker_refused", 1)
 	if refused, errors := node.count("broker_refused"), node.count("broker_error"); refused != 1 || errors > 0 {

@@ -197,7 +197,7 @@ func wireHeader(m events.Message) []byte {
 	}
 	b = append(b, "\r\n"...)
 	// A sender may have spelled the header more tightly. Mail of that size is parked, and must not stop a restore.
-	if len(m.Header) == 0 || m.Stream == events.StreamMail && len(b)+len(m.Data) > MaxMessage {
+	if len(m.Header) == 0 || (m.Stream == events.StreamMail && len(b)+len(m.Data) > MaxMessage) {
 		return nil
 	}
 	return b

@@ -158,7 +158,8 @@ func busAnswers(t *testing.T, over carriers) {
 	if err != nil || string(reply) != `{"seat":"dev"}` {
 		t.Fatalf("reply %s, %v", reply, err)
 	}
-	req.From, seen.Expiry = "n1:00000001", bus.Expiry{}
+	req.From = "n1:00000001"
+	seen.Expiry = bus.Expiry{}
 	if fmt.Sprint(seen) != fmt.Sprint(req) {
 		t.Errorf("the handler saw %+v, want %+v", seen, req)
 	}

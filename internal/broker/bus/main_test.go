@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/nats-io/nats.go"
 	"go.uber.org/goleak"
@@ -28,9 +27,6 @@ func rounds(short, full int) int {
 	}
 	return short
 }
-
-// pass lets that much of a bubble's virtual time go by.
-func pass(d time.Duration) { <-time.After(d) }
 
 func wantErr(t *testing.T, what string, got, want error) {
 	t.Helper()

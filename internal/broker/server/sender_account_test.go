@@ -240,7 +240,11 @@ func TestDocumentedServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	opts.Host, opts.Port, opts.StoreDir, opts.NoSigs, opts.NoLog = "127.0.0.1", natsserver.RANDOM_PORT, t.TempDir(), true, true
+	opts.Host = "127.0.0.1"
+	opts.Port = natsserver.RANDOM_PORT
+	opts.StoreDir = t.TempDir()
+	opts.NoSigs, opts.NoLog = true, true
+
 	s, err := natsserver.NewServer(opts)
 	if err != nil {
 		t.Fatal(err)

@@ -31,7 +31,8 @@ func (b limitedBus) Inquire(ctx context.Context, node, name string, args, answer
 
 func TestLargeInputReachesAnotherNode(t *testing.T) {
 	t.Parallel()
-	handlers, holder := map[[2]string]bus.Handler{}, &sandbox.Router{Gone: func(context.Context, string) (time.Duration, error) { return 0, nil }}
+	handlers := map[[2]string]bus.Handler{}
+	holder := &sandbox.Router{Gone: func(context.Context, string) (time.Duration, error) { return 0, nil }}
 	holder.Serve(limitedBus{fakeBus{"holder", handlers}}, "holder:00000001")
 	(&sandbox.Router{Local: startNode(t, t.TempDir(), true)}).Serve(limitedBus{fakeBus{"host", handlers}}, "host:00000001")
 	for name, stdin := range map[string]string{
