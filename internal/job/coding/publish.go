@@ -271,11 +271,11 @@ func (p *publisher) warnedResult(ctx context.Context, staged gitmirror.Staged) (
 	}
 
 	output, err := p.reader().Load(ctx, p.j, p.j.Result)
-	if len(bytes.TrimSpace(output)) == 0 {
+	if err != nil || len(bytes.TrimSpace(output)) == 0 {
 		return job.Text(warning), err
 	}
 
-	return job.Text(warning + "\n\n" + string(output)), err
+	return job.Text(warning + "\n\n" + string(output)), nil
 }
 
 // push makes one attempt at the recorded push.

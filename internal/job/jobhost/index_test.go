@@ -87,7 +87,8 @@ func TestReadersStartOverInARecreatedStream(t *testing.T) {
 		r.must(nil, err)
 
 		other := seattest.New(r.t, r.TTL).Conn
-		stream, reader := other.Stream(events.StreamMemories), jobstore.Reader{Store: other}
+		stream := other.Stream(events.StreamMemories)
+		reader := jobstore.Reader{Store: other}
 		grow := func() {
 			for range 5 {
 				r.must(stream.Append(ctx, events.Write{Subject: r.Subjects.Job("dev", "foreign")}))

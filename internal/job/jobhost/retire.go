@@ -131,7 +131,8 @@ func (r *Retirer) open(ctx context.Context, t commands.Tenure) (*retiring, error
 
 // endAll stores the end of every open job, and returns all records.
 func (x *retiring) endAll(ctx context.Context) (map[string]job.Record, error) {
-	jobs, next := map[string]job.Record{}, map[string]string{}
+	jobs := map[string]job.Record{}
+	next := map[string]string{}
 	handle, unreadable := x.tenure.Lease.ID, map[string]error{}
 	err := x.deps.reader().ScanAll(ctx, handle, func(key string, j job.Record, err error) {
 		if err != nil {

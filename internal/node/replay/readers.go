@@ -50,7 +50,9 @@ func (r *Replay) fold(ctx context.Context, dir string) error {
 // addReaders gives the API the readers that a live node has, over the export.
 func (r *Replay) addReaders(d *graph.Deps) {
 	reader := jobstore.Reader{Store: r.store}
-	d.Jobs, d.Usage, d.Estate = jobs{reader, jobstore.NewIndex(reader)}, r.usage, r.estate
+	d.Jobs = jobs{reader, jobstore.NewIndex(reader)}
+	d.Usage = r.usage
+	d.Estate = r.estate
 	d.Schedules, d.Posts, d.Duties = r.shell, r.shell, r.duties
 	d.Integrations = integrations{&integration.Service{Reconciler: &integration.Reconciler{Shell: r.shell}}}
 	d.Conversations = r.conversations
