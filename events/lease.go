@@ -77,8 +77,8 @@ type NodeFacts struct {
 	// Estate is the state of its copy of the estate, if it keeps one. Lagging counts its other copies that are not current (P10).
 	Estate  string `json:"estate,omitempty"`
 	Lagging int    `json:"lagging,omitempty"`
-	// Answers says that its seats answer the questions of others. Earlier builds run a question as any
-	// other mail, and the seat that asked waits for ever.
+	// Answers says that its seats answer the questions of others. Only the presences of the first release lack it.
+	// It must be set, because release 0.6.0 asks no questions beside a node without it.
 	Answers bool `json:"answers,omitempty"`
 	// Level is the highest feature level that it supports; 0 means 1.
 	Level int `json:"level,omitempty"`

@@ -57,15 +57,6 @@ func placeIn(c company.Company, handle string) (p knowledge.Job, known bool) {
 	return p, known
 }
 
-// ask sends a question. It refuses while the fleet has a node of an older build, which could take the asked seat and
-// would not answer.
-func (a agents) ask(ctx context.Context, question events.Mail) error {
-	if node := a.n.host.Mute(); node != "" {
-		return tool.Refuse(tool.NameAsk, "node %s runs an older build, where seats answer no questions: send mail instead, or finish with what you know", node)
-	}
-	return a.send(ctx, question)
-}
-
 // send sends mail that a turn makes. The company says which seats there are, not the node, which
 // runs only some of them and may be on an older revision.
 func (a agents) send(ctx context.Context, mail events.Mail) error {

@@ -3,7 +3,6 @@ package node_test
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -162,36 +161,4 @@ func TestQuestionsBetweenSeats(t *testing.T) {
 			})
 		})
 	}
-}
-
-// curious asks the store in each turn, and passes on how that ended.
-type curious chan error
-
-func (curious) Traits() runner.Traits { return runner.Traits{} }
-
-// Run implements runner.Runner.
-func (c curious) Run(ctx context.Context, _ runner.Request, calls runner.Calls) (runner.Reply, error) {
-	_, err := calls.Call(ctx, "1", "ask", json.RawMessage(`{"to":"store","question":"How much wood is there?"}`))
-	c <- err
-	return runner.Reply{JSON: json.RawMessage(`"guessed"`)}, nil
-}
-
-// TestNoQuestionBesideAnOlderBuild proves that an agent is told at once if its question might come to a node of an
-// earlier build, which runs it as any mail: no answer would ever come.
-func TestNoQuestionBesideAnOlderBuild(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		f, asked := newFleet(t), make(curious, 10)
-		silentMember(t, f, "old", events.RoleSeats)
-		boot(t, f, "a", []byte(strings.Replace(shopDoc, "sales, runner: {echo: {}}", "sales, runner: {echo: {}}, placement: {node: a}", 1)),
-			func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return asked } })
-		f.Until(func() bool { return post(t.Context(), f.Op, "sales", "order") == nil })
-		if err := <-asked; err == nil || !strings.Contains(err.Error(), "node old runs an older build") {
-			t.Errorf("asked with %v", err)
-		}
-		f.Advance(time.Minute)
-		if _, err := f.Conn.Stream(events.StreamMail).Last(t.Context(), f.Subjects.Mail("store", events.Inbox)); !errors.Is(err, events.ErrNotFound) || len(asked) > 0 {
-			t.Errorf("the store has mail, or the turn ran again: %v", err)
-		}
-	})
 }

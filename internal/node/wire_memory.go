@@ -32,7 +32,7 @@ func (n *Node) wireMemory(ctx context.Context, meter *meter.Meter, providers *pr
 	})
 	r.memories = memories
 	asker := &memory.Asker{Here: memories, Self: n.self, Bus: n.bus, Seen: answers{n}.holding, Holds: n.holds, Awake: n.awake}
-	tools := append(memories.Tools(), tool.Send(meter.Guard(a.send)), tool.Ask(meter.Guard(a.ask)), tool.SeatStatus(a.seatStatus))
+	tools := append(memories.Tools(), tool.Send(meter.Guard(a.send)), tool.Ask(meter.Guard(a.send)), tool.SeatStatus(a.seatStatus))
 	return memories, asker, module{
 		loops:    []task{memories.Run},
 		parts:    []component.Part{memories},

@@ -54,11 +54,11 @@ func (s *Sighting) Look(ctx context.Context) (Sight, error) {
 	sight.Presences, err = s.presences(ctx)
 	sight.latency = time.Since(asked)
 	for i := range sight.Presences {
-		// A node below the fleet's level can run no seat. It must get no share, and leaves no question unanswered.
+		// A node below the fleet's level can run no seat. It must get no share.
 		// Nor must a removed one, which looks alive for one TTL to each node that starts.
 		p := &sight.Presences[i]
 		if level.Reported(p.Facts.Level) < sight.level || sight.removed[p.Owner.NodeID()] {
-			p.Facts.Withdrawn, p.Facts.Answers = true, true
+			p.Facts.Withdrawn = true
 		}
 	}
 	return sight, err

@@ -15,7 +15,7 @@ type rollCall struct {
 	unseen map[events.Incarnation]time.Duration // see Host.Unseen
 }
 
-// look looks at the fleet and keeps the presences for Seen, Silent and Mute.
+// look looks at the fleet and keeps the presences for Seen and Silent.
 func (h *Host) look(ctx context.Context) (Sight, error) {
 	at := h.deps.Now()
 	sight, err := h.deps.Fleet.Look(ctx)
@@ -44,15 +44,4 @@ func (h *Host) Silent() map[events.Incarnation]events.Silence {
 		silent[p.Owner] = events.Silence{For: age, Lapses: events.LapsesAfter(h.cfg.TTL) - age}
 	}
 	return silent
-}
-
-// Mute names a live node of an older build, where a seat would not answer another's question. It is "" if
-// the newest pass saw none. A pass has looked before it claims, so this holds for the first turns, too.
-func (h *Host) Mute() (node string) {
-	for _, p := range h.presences.Load().all {
-		if p.Owner != h.deps.Self && p.Facts.RunsSeats() && !p.Facts.Answers && h.live(p) {
-			return p.Owner.NodeID()
-		}
-	}
-	return ""
 }
