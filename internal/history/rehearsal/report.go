@@ -60,7 +60,7 @@ type Report struct {
 	After       *Run     `json:"after,omitempty"`
 	SameCalls   *bool    `json:"same_calls,omitempty"`
 	Approximate []string `json:"approximate,omitempty"`
-	// User repeats that of the Work. Release 0.4.0 ignores the user, and so leaves it out.
+	// User repeats that of the Work. Without it, release 0.6.0 warns that a visitor was answered instead.
 	User string `json:"user,omitempty"`
 }
 
