@@ -37,7 +37,6 @@ func survey(seats []Seat, nodes []Node, refusals map[string][]Refuser) *fleet {
 			f.nodes[n.ID] = n
 		}
 	}
-	byTTL := slices.ContainsFunc(nodes, func(n Node) bool { return n.Seats && n.sharesByTTL })
 	longestUnseen := slices.SortedFunc(maps.Values(f.nodes), func(a, b Node) int { return cmp.Compare(b.Unseen, a.Unseen) })
 	byName := make(map[string]*group)
 	for _, s := range seats {
@@ -45,12 +44,9 @@ func survey(seats []Seat, nodes []Node, refusals map[string][]Refuser) *fleet {
 			continue
 		}
 		unable := f.unable(refusals[s.Handle])
-		var silent []string
-		if !byTTL {
-			silent = s.givesUpOn(longestUnseen)
-			f.split = f.split || len(silent) > 0
-		}
-		name := groupName(s, byTTL, silent, unable)
+		silent := s.givesUpOn(longestUnseen)
+		f.split = f.split || len(silent) > 0
+		name := groupName(s, silent, unable)
 		g := byName[name]
 		if g == nil {
 			g = &group{Group: Group{Name: name}, pin: s.Node, labels: s.Labels, ttl: s.LeaseTTL, unable: unable}
@@ -162,7 +158,7 @@ func (f *fleet) handOut(id string, stuck int) {
 // groupName is a placement as people write it. Equal names are equal
 // placements: text that could be mistaken for the syntax around it is quoted. silent and unable are
 // the nodes that match and cannot run the seat.
-func groupName(s Seat, byTTL bool, silent, unable []string) string {
+func groupName(s Seat, silent, unable []string) string {
 	plain := s.Node == "" && len(s.Labels) == 0 && s.LeaseTTL == 0 && len(unable) == 0
 	if plain { // as most seats of a large company are, in each pass
 		return "anywhere"
@@ -177,9 +173,6 @@ func groupName(s Seat, byTTL bool, silent, unable []string) string {
 	}
 	for _, k := range slices.Sorted(maps.Keys(s.Labels)) {
 		terms = append(terms, quoted(k)+"="+quoted(s.Labels[k]))
-	}
-	if byTTL && s.LeaseTTL > 0 {
-		terms = append(terms, "lease_ttl "+s.LeaseTTL.String())
 	}
 	for _, id := range silent {
 		terms = append(terms, "silent "+quoted(id))

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 )
 
 // Hints is what one reader of the log knows of a fleet. It may be out of date, so it only orders what
@@ -51,8 +50,6 @@ func (h Hints) View() View {
 			ID: id, Labels: facts.Labels, Seats: facts.RunsSeats(), Draining: facts.Draining || facts.Cordoned,
 			Withdrawn: facts.Withdrawn || h.Failing[owner], SeatsHeld: held[id], Unseen: h.Unseen[owner],
 			Unread: facts.CompanyRevision != 0 && facts.CompanyRevision < h.Revision,
-
-			sharesByTTL: facts.Level == level.Four,
 		})
 	}
 	return v

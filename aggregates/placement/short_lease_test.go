@@ -13,7 +13,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/placement"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 )
 
 // TestSilentNodeCountsOnlyForLongLeases proves that a survivor has room for a short lease as soon as that can lapse.
@@ -102,32 +101,5 @@ func TestSilenceMovesOnlyLapsedSeats(t *testing.T) {
 			t.Fatalf("seed %d: one reading without the silence moves a seat", seed)
 		}
 		f.rest(5)
-	}
-}
-
-// A build of level 4 makes a group of each TTL, and would hand back what a newer one gives it.
-func TestSharesAgreeWithAnOlderBuild(t *testing.T) {
-	for _, c := range []struct {
-		peer events.NodeFacts
-		want []string
-	}{
-		{events.NodeFacts{Level: level.Four}, []string{"anywhere", "anywhere, lease_ttl 6s"}},
-		{events.NodeFacts{Level: level.Four, Roles: []string{"api"}}, []string{"anywhere"}},
-		{events.NodeFacts{Level: level.Five}, []string{"anywhere"}},
-	} {
-		v := placement.Hints{
-			Seats:  []placement.Seat{{Handle: "long"}, {Handle: "short", LeaseTTL: 6 * time.Second}},
-			Nodes:  map[events.Incarnation]events.NodeFacts{"a:00000001": {Level: level.Five}, "b:00000002": c.peer},
-			Owners: maps.All(map[string]events.Incarnation{}),
-		}.View()
-		v.CompanyKnown = true
-
-		var got []string
-		for _, g := range placement.Sweep(v).Groups {
-			got = append(got, g.Name)
-		}
-		if !slices.Equal(got, c.want) {
-			t.Errorf("beside %+v the groups are %q, want %q", c.peer, got, c.want)
-		}
 	}
 }

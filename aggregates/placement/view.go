@@ -39,10 +39,6 @@ type Node struct {
 	SeatsHeld int
 	// Unseen is how long it has not renewed its presence, at least.
 	Unseen time.Duration
-
-	// sharesByTTL: its build makes a group of each lease TTL. While such a node runs seats, all nodes do, or they
-	// would pass seats back and forth.
-	sharesByTTL bool
 }
 
 // Refuser is a node that could not run a seat: a program, a secret, a user or a server
