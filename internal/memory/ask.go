@@ -106,9 +106,6 @@ func (a *Asker) of(ctx context.Context, h commands.Tenure, handle string, q know
 	if err == nil {
 		answer, err = told.answer()
 	}
-	if err == nil && q.Want == knowledge.WantCalls && answer.Calls == nil {
-		err = errListsNoCalls
-	}
 	if err != nil {
 		return answer, err
 	}
@@ -175,12 +172,6 @@ const (
 	maxWithSkills = 20
 )
 
-// Questions that older builds do not answer.
-var (
-	errNamesNoSkills = errors.New("it runs an older build, which does not name skills")
-	errListsNoCalls  = errors.New("it runs an older build, which does not list calls")
-)
-
 // Summaries asks each holder about its seats, all holders at once, and for the names of skills if skills
 // is set. silent says why a holder did not answer; nothing is known of its seats that are not in known.
 func (a *Asker) Summaries(ctx context.Context, held map[events.Incarnation][]string, skills bool) (known map[string]knowledge.Summary, silent map[events.Incarnation]error) {
@@ -196,12 +187,12 @@ func (a *Asker) Summaries(ctx context.Context, held map[events.Incarnation][]str
 	for owner, handles := range held {
 		asking.Go(func() {
 			for some := range slices.Chunk(handles, most) {
-				told, err := a.summariesOf(ctx, owner, askSeats{Handles: some, Skills: skills})
+				told, err := a.seatsMethod().Call(ctx, owner.NodeID(), askSeats{Handles: some, Skills: skills})
 				mu.Lock()
 				if err != nil {
 					silent[owner] = err
 				}
-				maps.Copy(known, told)
+				maps.Copy(known, told.Seats)
 				mu.Unlock()
 				if err != nil {
 					return
@@ -211,20 +202,6 @@ func (a *Asker) Summaries(ctx context.Context, held map[events.Incarnation][]str
 	}
 	asking.Wait()
 	return known, silent
-}
-
-// summariesOf asks one holder.
-func (a *Asker) summariesOf(ctx context.Context, owner events.Incarnation, ask askSeats) (map[string]knowledge.Summary, error) {
-	told, err := a.seatsMethod().Call(ctx, owner.NodeID(), ask)
-	if err != nil {
-		return nil, err
-	}
-	for _, s := range told.Seats {
-		if ask.Skills && s.Skills == nil {
-			return nil, errNamesNoSkills
-		}
-	}
-	return told.Seats, nil
 }
 
 // summaries leaves out the seats that this node does not hold.

@@ -33,7 +33,7 @@ type toldSeat struct {
 	Rows          []toldRow                     `json:"rows,omitempty"`
 	Conversations []knowledge.Conversation      `json:"conversations,omitempty"`
 	Works         []knowledge.Work              `json:"works,omitempty"`
-	Calls         []knowledge.SeenCall          `json:"calls,omitzero"` // nil from older builds, which know none
+	Calls         []knowledge.SeenCall          `json:"calls,omitzero"` // release 0.6.0 needs [] for no calls
 	More          bool                          `json:"more,omitempty"`
 	Total         int                           `json:"total"`
 }

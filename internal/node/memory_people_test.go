@@ -14,7 +14,6 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
-	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -107,34 +106,6 @@ func TestHolderAnswersForMemory(t *testing.T) {
 		a.twin.Kill()
 		if got, err := asksFor(t, b, "of-a", everyRow); !errcode.Is(err, errcode.HolderUnavailable) {
 			t.Errorf("of a dead holder: %+v, %v", got, err)
-		}
-	})
-}
-
-// TestCallsOfAnOlderHolder: a holder whose build lists no calls answers with rows. They do not pass for a seat that
-// has called nothing.
-func TestCallsOfAnOlderHolder(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		f := newFleet(t)
-		a, old := boot(t, f, "a", onNodes("old"), nil), f.Boot("old")
-		defer answersAs(t, f, a, old, func(operator *bus.Bus) {
-			operator.Answer("seat-memory", func(context.Context, bus.Request) (json.RawMessage, error) {
-				return json.RawMessage(`{"holder":"` + string(old) + `","epoch":1,"up_to":3,"total":0}`), nil
-			})
-		})()
-		conn := f.Conn.Peer()
-		shell := commands.New(seattest.NewLog(conn), conn.Subjects(), old)
-		claim := commands.Claim{TTL: time.Hour, Protocol: 4}
-		if _, err := shell.Claim(t.Context(), events.SeatLease("of-old"), claim, func(uint64) (time.Duration, bool) { return 0, true }); err != nil {
-			t.Fatal(err)
-		}
-		if got, err := asksFor(t, a, "of-old", everyRow); err != nil || got.Holder != old {
-			t.Errorf("its rows: %+v, %v", got, err)
-		}
-		got, err := asksFor(t, a, "of-old", knowledge.Inquiry{Want: knowledge.WantCalls})
-		if !errcode.Is(err, errcode.HolderUnavailable) || !strings.Contains(err.Error(), "older build") {
-			t.Errorf("its calls: %+v, %v", got, err)
 		}
 	})
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
-	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
@@ -116,30 +115,6 @@ func TestSharedSkillsOfFullSeats(t *testing.T) {
 		got, err := client.Ask[struct{ SharedSkills json.RawMessage }](t.Context(), a.client(t), `{ sharedSkills(first: 1) { skills { seatCount } totalCount silent { why } unknown } }`, nil)
 		if want := `{"skills":[{"seatCount":30}],"totalCount":50,"silent":[],"unknown":0}`; err != nil || string(got.SharedSkills) != want {
 			t.Errorf("got %s, %v; want %s", got.SharedSkills, err, want)
-		}
-	})
-}
-
-// TestSkillsOfAnOlderHolder: a node whose build names no skills is silent about them. Its seats do not pass
-// for seats without any.
-func TestSkillsOfAnOlderHolder(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		f := newFleet(t)
-		a := boot(t, f, "a", onNodes("old"), nil)
-		const old = events.Incarnation("old:0000000b")
-		defer answersAs(t, f, a, old, func(operator *bus.Bus) {
-			operator.Answer("seats-memory", func(context.Context, bus.Request) (json.RawMessage, error) {
-				return json.RawMessage(`{"seats":{"of-old":{"rows":{"skill":1},"up_to":3}}}`), nil
-			})
-		})()
-		held := map[events.Incarnation][]string{old: {"of-old"}}
-		if known, silent := a.Deps().Memories.Summaries(t.Context(), held, false); len(known) != 1 || len(silent) != 0 {
-			t.Errorf("how much it remembers: %+v, %v", known, silent)
-		}
-		known, silent := a.Deps().Memories.Summaries(t.Context(), held, true)
-		if why := fmt.Sprint(silent[old]); len(known) != 0 || !strings.Contains(why, "older build") {
-			t.Errorf("its skills: %+v, %s", known, why)
 		}
 	})
 }

@@ -80,9 +80,7 @@ func (n *Node) askedSeat(ctx context.Context, handle string, blocked peer.Method
 		return s, err
 	}
 	s.Node, s.Epoch = lease.Owner.NodeID(), lease.Epoch
-	if s.Blocked, err = blocked.Call(ctx, s.Node, handle); errcode.Is(err, errcode.UnknownCommand) {
-		s.Blocked = true // an older build could not expire them either
-	} else if err != nil {
+	if s.Blocked, err = blocked.Call(ctx, s.Node, handle); err != nil {
 		return s, err
 	}
 	err = n.view(func(r projections.Reader) error {
