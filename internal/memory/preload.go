@@ -20,7 +20,7 @@ type takeover struct {
 	read time.Time // zero if the rows are not read
 }
 
-// Preload implements component.Preloader. It takes all memories over with one write, and reads the small ones together.
+// Preload implements seat.Deps.Preload. It takes all memories over with one write, and reads the small ones together.
 func (m *Memories) Preload(ctx context.Context, tenures []commands.Tenure) (discard func()) {
 	loading, cancel := context.WithTimeout(ctx, openFor)
 	defer cancel()

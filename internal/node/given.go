@@ -99,6 +99,10 @@ type Given struct {
 	Prune  time.Duration                    // between two prunings of renewals; 0: retention.tick
 	Tools  []tool.Tool                      // that every agent has besides the built-in ones
 
+	// PartsUpAsleep says that Parts need no cursors, and so may be up while their seat sleeps. Otherwise a node with Parts
+	// lets no seat sleep.
+	PartsUpAsleep bool
+
 	// LockDigest identifies the data directory's lock, "" if nothing does. Predecessors are the dead processes that
 	// held that lock, and whose leases may be taken at once.
 	LockDigest   string

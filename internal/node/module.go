@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
@@ -33,6 +34,8 @@ type module struct {
 	awaitStop task
 	// parts come up with each seat, before its inbox, and go down in reverse.
 	parts []component.Part
+	// preload prepares parts for many seats at once; see seat.Deps.Preload. Only one module sets it.
+	preload preloader
 	// sleeps says that a seat which sleeps has neither these parts nor any later ones. Only one module sets it.
 	sleeps bool
 	// preflight returns what this node lacks to run a seat, which it then refuses or releases (H8). It is also asked
@@ -93,6 +96,7 @@ type module struct {
 type (
 	task      = func(context.Context) error
 	hookRoute = func(c company.Company, name string) (hook.Route, bool)
+	preloader = func(context.Context, []commands.Tenure) (discard func())
 	// secretReader reads one of the node's secrets through a cache.
 	secretReader = func(ctx context.Context, name string) (string, error)
 )
@@ -129,6 +133,16 @@ func (ms modules) parts() (all []component.Part) {
 		all = append(all, m.parts...)
 	}
 	return all
+}
+
+func (ms modules) preload() preloader {
+	for _, m := range ms {
+		if m.preload != nil {
+			return m.preload
+		}
+	}
+
+	return nil
 }
 
 func (ms modules) preflight(ctx context.Context, role company.Role) error {

@@ -56,7 +56,8 @@ func (n *Node) assembleSeats(ctx context.Context) {
 			Protocol: seat.Protocol,
 		},
 		Sleep: n.newSleepWatch(), UpAsleep: n.upAsleep(),
-		Parts: n.seatParts(), ExtraStartTime: n.serversStartTime, Renewed: n.renewed, Copies: n.copyReport, Twin: n.twin.found,
+		Parts: n.seatParts(), Preload: n.modules.preload(),
+		ExtraStartTime: n.serversStartTime, Renewed: n.renewed, Copies: n.copyReport, Twin: n.twin.found,
 		Watchdog: n.Watchdog, Observe: n.Metrics.Seats(), Now: n.Now, Log: n.Log,
 	})
 	worker.Admission, n.pauses.Turns = n.host, n.host
@@ -108,14 +109,10 @@ func (n *Node) newRoster() *roster.Keeper {
 		Watched: n.logClock.Watched, Lapsed: answers{n}.lapsed,
 		Working: func(what string) func() { return n.Watchdog.Working(what, workFor) },
 		Complete: func(ctx context.Context, revision uint64) {
-			for _, p := range n.seatParts() {
-				if updater, ok := p.(component.Updater); ok {
-					updater.Applied()
-				}
-			}
+			n.modules.revised()
+			n.inboxes.Applied()
 			n.inboxes.Revised()
 			n.rousePollers() //nolint:contextcheck // a seat wakes under the node's context
-			n.modules.revised()
 			n.host.Applied(ctx, revision)
 		},
 		Now: n.Now, Log: n.Log,

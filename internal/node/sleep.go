@@ -6,17 +6,13 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/sleep"
 	"github.com/seat-tenure/tenure/projections"
 )
 
 // newSleepWatch makes what finds the seats that may sleep.
 func (n *Node) newSleepWatch() *sleep.Watch {
-	givenPartsForbid := slices.ContainsFunc(n.Parts, func(p component.Part) bool {
-		_, allows := p.(sleep.Part)
-		return !allows
-	})
+	givenPartsForbid := len(n.Parts) > 0 && !n.PartsUpAsleep
 
 	return &sleep.Watch{
 		Store: n.Store, Shell: n.shell, Cursors: n.cursors, Mail: n.mail,

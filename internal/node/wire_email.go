@@ -32,7 +32,7 @@ func (n *Node) wireEmail(
 		Party: allowances.Of, Blocked: blocks.Has, Taken: jobs.Taken, Source: string(n.self), Log: n.Log, Health: report,
 	}
 	return module{
-		loops: []task{filer.Run}, parts: []component.Part{readers}, channelErrors: readers.Unread,
+		loops: []task{filer.Run}, parts: []component.Part{readers}, revised: readers.Applied, channelErrors: readers.Unread,
 		preflight: func(ctx context.Context, role company.Role) error { return checkEmailSecrets(ctx, access.Secret, role) },
 		retain: func(ctx context.Context) error {
 			return email.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects())

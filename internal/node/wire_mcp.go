@@ -21,7 +21,7 @@ func (n *Node) wireMCP(ctx context.Context, report health.Reporter) (*toolserver
 		role, _ := n.company().Role(handle)
 		return role.MaxTurns() > 1
 	}
-	return s, module{parts: []component.Part{s}, seatTools: s.Tools, close: func(ctx context.Context) {
+	return s, module{parts: []component.Part{s}, revised: s.Applied, seatTools: s.Tools, close: func(ctx context.Context) {
 		s.Close()
 		old.wait(ctx, removeAtEnd)
 	}}

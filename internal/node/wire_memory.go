@@ -36,6 +36,7 @@ func (n *Node) wireMemory(ctx context.Context, meter *meter.Meter, providers *pr
 	return memories, asker, module{
 		loops:    []task{memories.Run},
 		parts:    []component.Part{memories},
+		preload:  memories.Preload,
 		sleeps:   true,
 		worker:   workerHooks{memory: memories, reflecting: r},
 		tools:    func() []tool.Tool { return tools },

@@ -16,7 +16,7 @@ func (n *Node) wirePreflight() module {
 		Held:    func() []string { return n.host.Held() },
 		Release: func(ctx context.Context, handle string) error { return n.host.GiveBackUnprepared(ctx, handle) },
 	})
-	return module{loops: []task{checker.Run}, parts: []component.Part{checker}}
+	return module{loops: []task{checker.Run}, parts: []component.Part{checker}, revised: checker.Applied}
 }
 
 func (n *Node) checkSeat(ctx context.Context, handle string) error {

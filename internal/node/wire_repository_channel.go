@@ -45,7 +45,7 @@ func (n *Node) wireRepositoryChannel(
 	issues.Load = jobstore.Reader{Store: n.Store}.Load
 
 	return issues, pollers, module{
-		parts: []component.Part{pollers}, channelErrors: pollers.Unread,
+		parts: []component.Part{pollers}, revised: pollers.Applied, channelErrors: pollers.Unread,
 		operator: func(d *admin.Deps) { d.RepositoryNote = pollers.Note },
 	}
 }

@@ -80,6 +80,7 @@ func (w *world) boot(id string) {
 		}
 		g.AcceptRevision, g.Integrate = p.acceptRevision, p.integrate
 		g.Parts, g.Runner = []component.Part{tools{p}}, p.runner
+		g.PartsUpAsleep = true
 	})
 	w.note(string(p.Self) + " starts")
 	w.all = append(w.all, p)
@@ -100,7 +101,6 @@ func (p *process) running() bool {
 type tools struct{ p *process }
 
 func (tools) Name() string                       { return "tools" }
-func (tools) UpAsleep()                          {}
 func (tools) Warm(context.Context, string) error { return nil }
 
 func (t tools) Up(ctx context.Context, s component.Held) error {

@@ -87,7 +87,7 @@ func (ps *Pollers) Up(ctx context.Context, held component.Held) error {
 	return nil
 }
 
-// Applied implements component.Updater.
+// Applied is told that the node has a new revision of the company. It does not block.
 func (ps *Pollers) Applied() {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()

@@ -28,19 +28,6 @@ type Part interface {
 	Down(ctx context.Context, handle string, mode Mode) error
 }
 
-// Updater is implemented by a Part that depends on the company document.
-type Updater interface {
-	// Applied is called when the node has a new revision of the company. It must not block.
-	Applied()
-}
-
-// Preloader is implemented by a Part that can prepare many claimed seats faster than one at a time.
-type Preloader interface {
-	// Preload is called before any part of these seats comes up, and must bound its own time. Failures are for Up to
-	// report. discard is called once each seat is up or has failed.
-	Preload(ctx context.Context, tenures []commands.Tenure) (discard func())
-}
-
 // Mode is how a seat is taken down.
 type Mode int
 

@@ -92,7 +92,7 @@ func (h *Host) acquireEach(ctx context.Context, want []wanted, turned func()) []
 	h.takeOverEach(ctx, won)
 	turned()
 	h.work.Go(func() {
-		for _, discard := range h.preload(ctx, going(won)) {
+		if discard := h.preload(ctx, going(won)); discard != nil {
 			defer discard()
 		}
 

@@ -16,7 +16,7 @@ type ends struct{ *Host }
 // Warm implements handoff.Host.
 func (h ends) Warm(ctx context.Context, handle string) error {
 	for _, p := range h.deps.Parts {
-		if err := recovered(p, func() error { return p.Warm(ctx, handle) }); err != nil {
+		if err := recovered(p.Name(), func() error { return p.Warm(ctx, handle) }); err != nil {
 			return err
 		}
 	}

@@ -93,6 +93,9 @@ type Deps struct {
 	Gates    Gates
 	// Parts of each seat, in the order in which they come up.
 	Parts []component.Part
+	// Preload, if set, prepares many claimed seats at once, before any of their parts comes up. It must bound its own
+	// time, and leaves failures for Up to report. discard is called once each seat is up or has failed.
+	Preload func(ctx context.Context, tenures []commands.Tenure) (discard func())
 	// Sleep, if set, lets seats without work sleep. Of Parts, such a seat has only the first UpAsleep.
 	Sleep    sleepWatch
 	UpAsleep int

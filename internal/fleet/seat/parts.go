@@ -9,31 +9,24 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 )
 
-// preload lets parts prepare a batch that is larger than what comes up at once.
-func (h *Host) preload(ctx context.Context, batch []*acquisition) (discards []func()) {
+// preload has a batch prepared that is larger than what comes up at once. discard is nil if nothing was.
+func (h *Host) preload(ctx context.Context, batch []*acquisition) (discard func()) {
 	batch = slices.DeleteFunc(batch, func(a *acquisition) bool { return a.asleep })
-	if len(batch) <= maxSetUps || h.tooLate(ctx) {
+	if h.deps.Preload == nil || len(batch) <= maxSetUps || h.tooLate(ctx) {
 		return nil
 	}
 	defer h.deps.Watchdog.Working("preloading seats", setUpTimeout)()
-	tenures := tenuresOf(batch)
-	for _, p := range h.deps.Parts {
-		loader, ok := p.(component.Preloader)
-		if !ok {
-			continue
-		}
-		if err := recovered(p, func() error { discards = append(discards, loader.Preload(ctx, tenures)); return nil }); err != nil {
-			h.log.Warn(logSweepFailed, "what", "preload seats", keyErr, err)
-		}
+	if err := recovered("preload", func() error { discard = h.deps.Preload(ctx, tenuresOf(batch)); return nil }); err != nil {
+		h.log.Warn(logSweepFailed, "what", "preload seats", keyErr, err)
 	}
-	return discards
+	return discard
 }
 
 // bringUp brings Parts[from:to] up for s and returns how many are up then. The one that
 // failed counts as up: it may have done a part of its work.
 func (h *Host) bringUp(ctx context.Context, s component.Held, from, to int) (up int, err error) {
 	for i, p := range h.deps.Parts[from:to] {
-		if err := recovered(p, func() error { return p.Up(ctx, s) }); err != nil {
+		if err := recovered(p.Name(), func() error { return p.Up(ctx, s) }); err != nil {
 			return from + i + 1, err
 		}
 	}
@@ -45,7 +38,7 @@ func (h *Host) bringUp(ctx context.Context, s component.Held, from, to int) (up 
 func (h *Host) takeDown(ctx context.Context, handle string, up int, mode component.Mode) (int, error) {
 	for ; up > 0; up-- {
 		p := h.deps.Parts[up-1]
-		if err := recovered(p, func() error { return p.Down(ctx, handle, mode) }); err != nil {
+		if err := recovered(p.Name(), func() error { return p.Down(ctx, handle, mode) }); err != nil {
 			return up, err
 		}
 	}
@@ -54,13 +47,13 @@ func (h *Host) takeDown(ctx context.Context, handle string, up int, mode compone
 
 // recovered names the part in its error, and turns its panic into one: a bad part
 // must not end the node, whose other seats are healthy.
-func recovered(p component.Part, do func() error) (err error) {
+func recovered(part string, do func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("panicked: %v\n%s", r, debug.Stack())
 		}
 		if err != nil {
-			err = fmt.Errorf("%s: %w", p.Name(), err)
+			err = fmt.Errorf("%s: %w", part, err)
 		}
 	}()
 	return do()

@@ -158,7 +158,3 @@ func (w *Watch) inheritedCleanly(ctx context.Context, ts []commands.Tenure) (kep
 
 	return kept
 }
-
-// Part marks a part from outside the product that needs no cursors, and so may be up while its seat sleeps. A node with any other
-// such part lets no seat sleep.
-type Part interface{ UpAsleep() }

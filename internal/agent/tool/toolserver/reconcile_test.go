@@ -14,8 +14,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 )
 
-var _ component.Updater = (*toolserver.Servers)(nil)
-
 func permutations(steps ...string) (all [][]string) {
 	if len(steps) == 1 {
 		return [][]string{steps}

@@ -252,7 +252,7 @@ func (s *Servers) Tools(ctx context.Context, handle string) []tool.Tool {
 	}
 }
 
-// Applied implements component.Updater. It starts the servers that a new revision of the company gives to the seats on this
+// Applied does not block. It starts the servers that a new revision of the company gives to the seats on this
 // node. If they do not start, a seat keeps those that it has.
 func (s *Servers) Applied() {
 	s.mu.Lock()
