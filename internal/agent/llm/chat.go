@@ -141,7 +141,8 @@ func (c *Chat) answer(ctx context.Context, request []byte, w workarounds, positi
 		x.patience = math.MaxInt64
 	}
 	if c.streams(w) {
-		x.stream, x.stall = p.assemble(c.textSink(), maxCalls), cmp.Or(c.Stall, defaultStall)
+		x.stream = p.assemble(c.textSink(), maxCalls)
+		x.stall = cmp.Or(c.Stall, defaultStall)
 	}
 	body, err := e.ask(ctx, request, x)
 	var m ChatMessage
