@@ -10,12 +10,12 @@ import (
 
 // keptIfAsked returns the runner of an exec role, which keeps its program if the role has keep_alive.
 func (r runners) keptIfAsked(role company.Role, exec program.Exec) runner.Runner {
-	exec = r.n.inSlots(role, exec)
+	exec = r.inSlots(role, exec)
 	if role.Runner.Exec.KeepAlive == 0 {
 		return exec
 	}
 	return program.KeptExec{
-		Exec: exec, KeepAlive: role.Runner.Exec.KeepAlive, Acts: role.Runner.Acts, Programs: &r.n.programs,
+		Exec: exec, KeepAlive: role.Runner.Exec.KeepAlive, Acts: role.Runner.Acts, Programs: r.programs,
 		Multiplex: role.Runner.Exec.Multiplex,
 		Current: perRevision(r.n, func(c company.Company) bool {
 			now, _ := c.Role(role.Handle)
@@ -26,7 +26,7 @@ func (r runners) keptIfAsked(role company.Role, exec program.Exec) runner.Runner
 }
 
 // inSlots gives each running turn of the role folders of its own.
-func (n *Node) inSlots(role company.Role, exec program.Exec) program.Exec {
-	exec.Concurrency, exec.Slots = role.MaxTurns(), &n.programs
+func (r runners) inSlots(role company.Role, exec program.Exec) program.Exec {
+	exec.Concurrency, exec.Slots = role.MaxTurns(), r.programs
 	return exec
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/config/secret"
@@ -48,7 +47,6 @@ type Node struct {
 	foreign  *foreign
 	roster   *roster.Keeper
 	inboxes  *turn.Inboxes
-	programs program.Programs
 	pauses   *turn.Pauses
 	host     *seat.Host
 	duties   *duty.Runner

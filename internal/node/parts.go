@@ -36,7 +36,6 @@ func (n *Node) assembleSeats(ctx context.Context) {
 		RunsSeats: slices.Contains(n.Config.Node.Roles, events.RoleSeats), Protocol: seat.Protocol, Local: n.local(), DeadOwners: n.deadOwners(),
 	}
 	n.inboxes = turn.NewInboxes(worker, n.mail, n.Started, n.Log)
-	n.inboxes.Programs = &n.programs
 	n.inboxes.Watch = n.Watchdog.Watch
 	n.pauses = &turn.Pauses{Inboxes: n.inboxes, View: n.Views.View}
 	n.inboxes.Holds = n.pauses.Since
@@ -64,6 +63,9 @@ func (n *Node) assembleSeats(ctx context.Context) {
 	n.inboxes.Sleepers = n.host
 	n.Started.Lasts = n.lasts
 	for _, m := range n.modules {
+		if programs := m.worker.programs; programs != nil {
+			n.inboxes.Programs = programs
+		}
 		if r := m.worker.reflecting; r != nil { // Reflecting copies the worker, so it comes last
 			n.inboxes.Reflect = worker.Reflecting(r, r.memories.LookBackTools)
 		}

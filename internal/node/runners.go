@@ -24,6 +24,7 @@ type runners struct {
 	providers   *provider.Pool
 	memories    *memory.Memories
 	services    *service.Pool
+	programs    *program.Programs
 }
 
 // constructors make the runners of each kind, by the kind's key in package runners.
@@ -75,7 +76,7 @@ func (r runners) execRunner(role company.Role) runner.Runner {
 }
 
 func (r runners) cliRunner(role company.Role) runner.Runner {
-	agent, exec := role.Runner.Agent, r.n.inSlots(role, r.program(role))
+	agent, exec := role.Runner.Agent, r.inSlots(role, r.program(role))
 	kind, task := program.CLIKinds[agent.Name], agent.Prompt+howTurnsWork+whoseTools
 	if agent.Name == company.OtherAgent {
 		kind, task = program.OtherCLI(agent.Command, agent.Env, agent.Config), agent.Prompt+howTurnsWork
@@ -91,7 +92,7 @@ func (r runners) cliRunner(role company.Role) runner.Runner {
 }
 
 func (r runners) acpRunner(role company.Role) runner.Runner {
-	agent, exec := role.Runner.Agent, r.n.inSlots(role, r.program(role))
+	agent, exec := role.Runner.Agent, r.inSlots(role, r.program(role))
 	exec.Program, exec.Timeout = agent.Command, agent.Timeout
 	return program.ACP{
 		Exec: exec, Task: agent.Prompt + howTurnsWork + whoseToolsOverACP + aboutDocuments(role) + whereItWorks(r.n.company(), role), Permit: role.Runner.Permit(),

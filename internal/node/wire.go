@@ -40,6 +40,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	jobs, jobsModule := n.wireJobs(memories, sandboxes, slots, meter, allowances, channels, repositories, sandboxRouter, n.launchRecords(steps))
 	notices, noticesModule := n.wireNotices(secrets, emailAccess, channels.Outbox, directMessages(slack), posture, asker)
 	files, attachmentsModule := n.wireAttachments(memories, allowances, notices)
+	programs, programsModule := n.wirePrograms()
 	sessions, sessionsModule := n.wireSessions(memories)
 	servers, serversModule := n.wireMCP(ctx, alarms.Report)
 	estate, estateModule := n.wireEstate(posture, meter, backups, asker)
@@ -48,7 +49,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	n.exposed = exposed{posture, backups, estate}
 	draftRunner := n.Runner
 	if n.Runner == nil {
-		builtIn := runners{n, transcripts, providers, memories, services}
+		builtIn := runners{n, transcripts, providers, memories, services, programs}
 		n.Runner = builtIn.of
 		draftRunner = builtIn.ofDraft
 	}
@@ -77,7 +78,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireReviews(servers, draftRunner, estate),
 		n.wireSchedules(posture),
 		n.wireIntegrations(posture, slack.Check),
-		estateModule, n.wirePrograms(), sessionsModule,
+		estateModule, programsModule, sessionsModule,
 		erasureModule,
 		n.wireRehearsals(providers, channels, memories, meter, files, servers, estate, erasureModule.worker.erasures),
 		n.wireSignIn(),

@@ -16,16 +16,17 @@ const (
 	fallbackPrograms = 16
 )
 
-// wirePrograms bounds the programs that seats run beyond their first.
-func (n *Node) wirePrograms() module {
+// wirePrograms keeps the programs of seats, and bounds those that they run beyond their first.
+func (n *Node) wirePrograms() (*program.Programs, module) {
+	programs := &program.Programs{}
 	needs := func(handle string) bool {
 		role, _ := n.company().Role(handle)
 		return role.Runner.Traits().Program && !role.Runner.Exec.Multiplex
 	}
 	limit := sync.OnceValue(func() func(string, int) (func(), bool) { // the inboxes are made later
-		return n.programs.Limit(extraPrograms(n.Config.Seat.ExtraPrograms), needs, n.inboxes.Wake)
+		return programs.Limit(extraPrograms(n.Config.Seat.ExtraPrograms), needs, n.inboxes.Wake)
 	})
-	return module{worker: workerHooks{limits: []turn.Limit{{
+	return programs, module{worker: workerHooks{programs: programs, limits: []turn.Limit{{
 		Name:    program.LimitExtraPrograms,
 		Reserve: func(handle string, running int) (func(), bool) { return limit()(handle, running) },
 	}}}}

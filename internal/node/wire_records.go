@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 	"github.com/seat-tenure/tenure/internal/memory"
@@ -32,7 +33,7 @@ func (n *Node) wireRecords(memories *memory.Memories) (*steps.Writer, module) {
 	})
 	writer := steps.NewWriter(n.shell, n.Log)
 	writer.Hider, writer.Wrote = n.hider, trimmer.Wrote
-	records := &turn.Records{Writer: writer, Reader: reader, Revision: func() (uint64, bool) {
+	records := &turn.Records{Writer: writer, Reader: reader, PersonExchange: model.PersonExchange, Revision: func() (uint64, bool) {
 		c, revision := n.roster.InForce()
 		return revision, c.Retention().Turns > 0
 	}}

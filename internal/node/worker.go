@@ -48,6 +48,8 @@ type workerHooks struct {
 	blocked   func(ctx context.Context, sender string) (bool, error)
 
 	requesters *turn.Requesters
+	// programs are kept between turns. They end with the inboxes, see assembleSeats.
+	programs *program.Programs
 	// reflecting says who runs a seat's reflections. They get a worker of their own, see assembleSeats.
 	reflecting *reflecting
 }

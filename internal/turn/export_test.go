@@ -83,6 +83,7 @@ func LimitedOnce(ctx context.Context, until time.Time) (kept int, _ error) {
 // AfterDecline reports whether declined mail is reported as skipped, and whether its turn is remembered.
 func AfterDecline(reached, resumed bool) (reported, remembered bool) {
 	a := &attempt{turn: &Turn{}, todo: make([]trigger, 1), err: llm.ErrDeclined, reached: reached}
+	a.agent.Runner = runner.Echo{}
 	a.agent.Again = true // else a turn that has reached outside fails as unsafe
 	r := a.result(nil)
 	r.Resumed = resumed

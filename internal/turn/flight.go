@@ -214,7 +214,8 @@ func (x *Inboxes) found(ctx context.Context, handle string, epoch, position uint
 		return told, nil
 	}
 	told := awaitFlights(ctx, p.found)
-	if told.Processes = p.processes; told.State != FoundEnding && !x.Programs.Settle(ctx, handle) {
+	told.Processes = p.processes
+	if told.State != FoundEnding && !x.Programs.Settle(ctx, handle) {
 		told.State, told.Why = FoundEnding, notEnded
 	}
 	return told, nil

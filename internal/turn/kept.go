@@ -48,16 +48,20 @@ func (w *Worker) KeepSessions(sessions Sessions) {
 		defer session.Close()
 
 		reply, err := next(running)
-		if reply.JSON == nil {
-			return reply, err
-		}
 
+		return t.endSession(ctx, session, reply), err
+	})
+}
+
+// endSession ends the session of a turn that has replied, even if an error came with the reply. It returns the reply.
+func (t *Turn) endSession(ctx context.Context, session runner.Session, reply runner.Reply) runner.Reply {
+	if reply.JSON != nil {
 		ctx, cancel := outlast(ctx)
 		defer cancel()
 		session.End(ctx, t.Asked != "" || suspends(reply))
+	}
 
-		return reply, err
-	})
+	return reply
 }
 
 // suspends reports whether a reply has the form of a suspended turn's.

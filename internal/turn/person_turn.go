@@ -47,7 +47,7 @@ func (w *Worker) Transcribe(ctx context.Context, tenure commands.Tenure, p Perso
 	a.recordInput("")
 	c := p.completion(tenure, t)
 	if r := t.recording; r != nil {
-		if t.Recollection != nil && w.Records.PersonExchange != nil {
+		if t.Recollection != nil {
 			r.Keep(t.Recollection.Scope(), m.Conversation, events.ExchangeKept{Messages: w.Records.PersonExchange(t.Request, p.Note()), Knew: t.Knew})
 		}
 		r.End(p.lastStep(c), false)

@@ -23,7 +23,7 @@ type Records struct {
 	// Revision returns that of the company; enabled is false while no record is to be kept.
 	Revision func() (revision uint64, enabled bool)
 	// PersonExchange returns the mail of a PersonTurn, and the note that stands for its answer, as the messages of a
-	// model's history. If it is nil, the history has only the turn's episode.
+	// model's history. Transcribe needs it.
 	PersonExchange func(req runner.Request, note string) json.RawMessage
 
 	failing atomic.Bool // the last read got no answer

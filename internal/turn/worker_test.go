@@ -82,7 +82,8 @@ func TestBudget(t *testing.T) {
 			t.Errorf("%d turns were started, want %d of the one and 1 of the other", n, runner.MaxAttempts)
 		}
 		p := parked(f)
-		if len(p) != 1 || p[0].EventID != "bad" || p[0].Attempts != runner.MaxAttempts || string(p[0].Data) != `{"n":1}` || !strings.Contains(p[0].Reason, "25 turns") {
+		isBad := len(p) == 1 && p[0].EventID == "bad"
+		if !isBad || p[0].Attempts != runner.MaxAttempts || string(p[0].Data) != `{"n":1}` || !strings.Contains(p[0].Reason, "25 turns") {
 			t.Errorf("parked: %+v", p)
 		}
 		if got := skips(f); !slices.Equal(got, []string{"bad parked"}) {

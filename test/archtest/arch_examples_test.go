@@ -12,7 +12,7 @@ func isLandmark(pkg string) bool { return core.has(pkg) || slices.Contains(folde
 
 // withoutExample are landmarks that only internal/node puts together: an example would
 // show how it does that, and not what the package is for.
-const withoutExample paths = `internal/channel internal/estate internal/memory
+const withoutExample paths = `internal/channel internal/estate internal/memory internal/turn
 	internal/fleet/borrow internal/fleet/handoff internal/fleet/restart internal/fleet/roster`
 
 // checkExamples: a newcomer sees what a landmark is for, in code that compiles. Packages without tests need none.

@@ -80,11 +80,11 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/minio/minio-go/", "internal/lib/objectstore", "test/interop/archive", "S3 ends at the store of objects"},
 	{"filippo.io/age", "internal/config/nodeconfig internal/history/backup", "cmd/node/setup test/e2e test/interop/archive", "only backups are encrypted"},
 	{"github.com/google/uuid", `cmd/node/cli internal/node/... graph/... internal/channel/... internal/memory internal/estate internal/turn
-		internal/agent/meter internal/agent/tool/toolserver commands internal/config/company internal/broker/bus`, everything,
+		internal/agent/meter internal/agent/runner/program internal/agent/tool/toolserver commands internal/config/company internal/broker/bus`, everything,
 		"ids are minted at the edge and travel inside commands; company derives an agent's from its name (G1)"},
 	{"github.com/klauspost/compress", "internal/agent/runner/session internal/broker", "", "compression belongs to what stores or ships"},
 	{"golang.org/x/sync", `test/bench/... cmd/node/cli cmd/node/dev internal/node/... graph internal/history/backup internal/history/erase/eraser
-		internal/channel/... internal/job/... internal/memory internal/turn internal/agent/tool/mcpclient internal/mail/... internal/fleet/...
+		internal/channel/... internal/job/... internal/memory internal/turn internal/agent/runner/model internal/agent/tool/mcpclient internal/mail/... internal/fleet/...
 		commands internal/config/secret/oauth internal/broker internal/broker/server`, everything, "goroutines belong to the shell"},
 	{"golang.org/x/time", "internal/node/otlp internal/history/erase/eraser internal/channel/... internal/job/forge internal/broker internal/broker/server",
 		everything, "time belongs to the shell"},

@@ -125,7 +125,8 @@ func TestModelEndsItsReads(t *testing.T) {
 			var err error
 			defer func() {
 				p := recover()
-				if panics != strings.Contains(fmt.Sprint(p), "the tool broke") || !panics && !errors.Is(err, runner.ErrFenced) || time.Since(began) != time.Second || len(calls.ran) != 3 {
+				endedRight := panics == strings.Contains(fmt.Sprint(p), "the tool broke") && (panics || errors.Is(err, runner.ErrFenced))
+				if !endedRight || time.Since(began) != time.Second || len(calls.ran) != 3 {
 					t.Errorf("after %v and %d calls: %v, panic %v", time.Since(began), len(calls.ran), err, p)
 				}
 			}()

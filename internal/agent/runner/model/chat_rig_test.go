@@ -280,7 +280,7 @@ func chatModel(endpoint *llm.Chat, chat bool) model.Model {
 func (p *chatPlay) run(req runner.Request, endpoint *llm.Chat, chat bool) runner.Reply {
 	req, exchange := p.withRecords(req)
 	reply, err := chatModel(endpoint, chat).Run(p.tb.Context(), req, p)
-	if err != nil && !errors.Is(err, runner.ErrAsked) || len(p.script)+len(p.server.Refusals()) > 0 {
+	if (err != nil && !errors.Is(err, runner.ErrAsked)) || len(p.script)+len(p.server.Refusals()) > 0 {
 		p.tb.Fatalf("turn %d: %v; %d answers are left; refused: %q", p.turns, err, len(p.script), p.server.Refusals())
 	}
 	kept := *exchange()

@@ -92,7 +92,8 @@ func (m Model) Run(ctx context.Context, req runner.Request, calls runner.Calls) 
 	}
 	reply, err := run.converse(ctx)
 	if req.Recording != nil {
-		if req.Recording.Restart = run.hopeless(ctx, err); run.past != nil {
+		req.Recording.Restart = run.hopeless(ctx, err)
+		if run.past != nil {
 			req.Recording.Exchange = run.exchange(reply, err)
 		}
 	}

@@ -96,10 +96,11 @@ func (r *modelRun) answer(ctx context.Context, said []llm.ChatMessage, functions
 			again = broken < maxBrokenAnswers
 		case errors.As(err, &later):
 			again, wait = r.begun || r.req.Attempt > promptAttempts && !later.Refused, max(backoff, later.After)
-			again = again || later.Limited && r.req.Rehearsed && !errors.Is(err, llm.ErrNoCredit) // it has no inbox to wait in
+			again = again || (later.Limited && r.req.Rehearsed && !errors.Is(err, llm.ErrNoCredit)) // it has no inbox to wait in
 			ofAccount := errors.Is(err, llm.ErrNoCredit) || errors.Is(err, provider.ErrBusy)
 			large := later.Limited && !ofAccount && r.route.Size > provider.Large
-			if large && r.req.Sizing != nil && r.req.Sizing.Shorten && shrinks < maxShrinks && r.shrink(said) {
+			mayShorten := r.req.Sizing != nil && r.req.Sizing.Shorten
+			if large && mayShorten && shrinks < maxShrinks && r.shrink(said) {
 				shrinks++ // under a limit for everybody the shorter request fails too, and the next attempt has the whole again
 				continue
 			}

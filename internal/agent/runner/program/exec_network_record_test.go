@@ -47,7 +47,7 @@ func TestARefusedHostIsRecordedOnlyIfItsTurnIsKnown(t *testing.T) {
 			w := steps.NewWriter(&refused, slog.New(slog.DiscardHandler))
 			go w.Run(t.Context())
 			ctx := steps.With(t.Context(), w.Begin("writer", events.TurnAttempt{}, nil))
-			if reply, err := r.Run(ctx, runnertest.Request(), &witness{t: t}); string(reply.JSON) != "[false,0,403]" {
+			if reply, err := r.Run(ctx, runnertest.Request(), &witness{t: t}); err != nil || string(reply.JSON) != "[false,0,403]" {
 				t.Fatalf("got %s, %v", reply.JSON, err)
 			}
 			if err := w.Flush(t.Context()); err != nil || refused.Load() != want {

@@ -110,7 +110,7 @@ func TestProgramsReachOnlyTheirNetwork(t *testing.T) {
 			}
 			for i, want := range []string{"[false,404,404,0,403]", "[false,404,404,0,403]", "[false,0,502,0,502]"} {
 				fenced.Store(i == 2)
-				if reply, err := r.Run(t.Context(), runnertest.Request(), &witness{t: t}); string(reply.JSON) != want {
+				if reply, err := r.Run(t.Context(), runnertest.Request(), &witness{t: t}); err != nil || string(reply.JSON) != want {
 					t.Fatalf("turn %d got %s, %v; want %s", i, reply.JSON, err, want)
 				}
 			}

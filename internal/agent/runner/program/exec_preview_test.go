@@ -24,7 +24,10 @@ func scriptOfKind(t *testing.T, kind, script string, timeout time.Duration) runn
 case $turn in *'"run":"'*) run=${turn#*'"run":"'}; run='{"run":"'${run%%'"'*}'",' ;; esac
 text=$run'"type":"text","text":"piece"}'
 `
-	return execOfKind(t, kind, func(e *program.Exec) { e.Program, e.Timeout = []string{"sh", "-c", begin + script}, timeout })
+	return execOfKind(t, kind, func(e *program.Exec) {
+		e.Program = []string{"sh", "-c", begin + script}
+		e.Timeout = timeout
+	})
 }
 
 // TestTextDoesNotCountAsCalls: more lines and bytes than calls may queue arrive behind a call.

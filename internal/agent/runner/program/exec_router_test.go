@@ -38,8 +38,9 @@ func FuzzRouter(f *testing.F) {
 				mine := run == named.Run && running[run]
 				last := mine && (named.Type == program.LineDone || named.Type == program.LineFailed)
 				l, err := program.DecodeLine(line)
-				if json.Unmarshal(line, new(struct{ Run string })) != nil { // a second "run" may be no text
-					l, err = program.Line{}, runner.ErrFenced
+				if err != nil || json.Unmarshal(line, new(struct{ Run string })) != nil { // a second "run" may be no text
+					l = program.Line{}
+					err = runner.ErrFenced
 				}
 				previews := l.Type == program.LineText || l.Type == program.LineReset
 				if mine && !previews && (err == nil || last || !faulted[run]) {

@@ -43,7 +43,7 @@ func TestLimits(t *testing.T) {
 			if grouped != nil {
 				want = test.out
 			}
-			if _, err := e.Run(t.Context(), runnertest.Request(), nil); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			if _, err := e.Run(t.Context(), runnertest.Request(), nil); (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 				t.Errorf("got %v, want %q", err, want)
 			}
 		})
