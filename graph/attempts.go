@@ -13,9 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 	"github.com/seat-tenure/tenure/projections"
@@ -47,16 +45,12 @@ type recordReader interface {
 
 var errNoRecords = model.Unavailablef("the export has no record of turns, which fleets keep in the stream TURNS from feature level 3")
 
-// recorded returns an error unless the fleet records turns.
-func (d *Deps) recorded(ctx context.Context) error {
+// recorded returns errNoRecords if there is no record of turns to read.
+func (d *Deps) recorded() error {
 	if d.Records == nil {
 		return errNoRecords
 	}
-	fleet, err := d.Level(ctx)
-	if err != nil {
-		return err
-	}
-	return level.Check("the record of turns", level.Three, fleet)
+	return nil
 }
 
 // Attempts lists recorded attempts, without their steps.
@@ -77,7 +71,7 @@ func (q queryResolver) AttemptsBetween(ctx context.Context, since, until *time.T
 	}
 	query.Limit, badSize = pageUpTo(steps.MaxListed, first, 20)
 	query.Before, badCursor = positionBefore(cursorAttempt, after)
-	if err := cmp.Or(within.check(), badHandle, badConversation, badSize, badCursor, q.deps.recorded(ctx)); err != nil {
+	if err := cmp.Or(within.check(), badHandle, badConversation, badSize, badCursor, q.deps.recorded()); err != nil {
 		return nil, err
 	}
 
@@ -151,7 +145,7 @@ func (q queryResolver) listedBefore(ctx context.Context, a steps.Attempt, before
 
 // TurnRecord reads all attempts at some mail.
 func (q queryResolver) TurnRecord(ctx context.Context, handle, eventID string) ([]*model.AttemptRecord, error) {
-	if err := cmp.Or(token("handle", handle), line("eventId", eventID, events.MaxMailID), q.deps.recorded(ctx)); err != nil {
+	if err := cmp.Or(token("handle", handle), line("eventId", eventID, events.MaxMailID), q.deps.recorded()); err != nil {
 		return nil, err
 	}
 	if c, _ := q.Completion(ctx, handle, eventID); c != nil {
@@ -192,10 +186,8 @@ func (q queryResolver) attemptsAt(ctx context.Context, handle, id string) ([]ste
 
 // addSteps gives turns their steps, as far as those are recorded.
 func (q queryResolver) addSteps(ctx context.Context, turns []*model.TurnEdge) error {
-	if err := q.deps.recorded(ctx); errors.Is(err, errNoRecords) || errcode.Is(err, errcode.NeedsUpgrade) {
+	if q.deps.Records == nil {
 		return nil
-	} else if err != nil {
-		return err
 	}
 	var size atomic.Int64
 	reads, ctx := errgroup.WithContext(ctx)

@@ -12,7 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/history/erase/finder"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -65,9 +64,6 @@ func (r *resolver) blockDigest(ctx context.Context, view viewer, id string) (str
 func (q queryResolver) SenderBlock(ctx context.Context, id string) (*model.SenderBlock, error) {
 	view := viewer(readingOf(ctx).read)
 	digest, err := q.blockDigest(ctx, view, id)
-	if errcode.Is(err, errcode.NeedsUpgrade) { // nobody can be blocked yet
-		return &model.SenderBlock{}, nil
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // plainBlocks names senders without a key, and stores nothing. Some names make it fail.
@@ -21,9 +20,6 @@ type plainBlocks struct{}
 func (plainBlocks) Has(context.Context, string) (bool, error) { return false, nil }
 
 func (plainBlocks) Digest(_ context.Context, sender string) (string, error) {
-	if sender == "old" {
-		return "", errcode.New(errcode.NeedsUpgrade, "upgrade")
-	}
 	return events.RowKey(sender), nil
 }
 
@@ -50,9 +46,7 @@ func TestBlocksAnswer(t *testing.T) {
 		`{ senderBlock(id: "spam") { blocked by } }`:                       `{"blocked":true,"by":"bo"}`,
 		`{ senderBlock(id: "` + events.RowKey("spam") + `") { blocked } }`: `{"blocked":true}`,
 		`{ senderBlock(id: "` + stray + `") { digest } }`:                  events.RowKey(stray),
-		`{ senderBlock(id: "old") { blocked } }`:                           `{"blocked":false}`,
 		`{ senderBlock(id: "a\nb") { blocked } }`:                          "without control characters",
-		`mutation { blockSender(id: "old") { blocked } }`:                  "NEEDS_UPGRADE",
 		`mutation { blockSender(id: "ada") { blocked } }`:                  "it is a seat",
 		`mutation { blockSender(id: "zoe") { digest } }`:                   events.RowKey("zoe"),
 		`mutation { blockSender(id: "Zoe <z@example.net>") { digest } }`:   events.RowKey("z@example.net"),

@@ -20,11 +20,8 @@ func (q queryResolver) ConversationsWithFailedCalls(
 	if err != nil {
 		return nil, err
 	}
-	if q.deps.Conversations == nil {
+	if q.deps.Conversations == nil || q.deps.Records == nil {
 		return nil, errNoRecords
-	}
-	if err := q.deps.recorded(ctx); err != nil {
-		return nil, err
 	}
 	query.CallFailed = true
 
@@ -34,7 +31,7 @@ func (q queryResolver) ConversationsWithFailedCalls(
 // FailedCalls returns the newest calls of a conversation that failed.
 func (q queryResolver) FailedCalls(ctx context.Context, handle string, key, eventID *string) ([]*model.RecordedCall, error) {
 	id, err := conversationID(handle, key, eventID)
-	if err := cmp.Or(err, q.deps.recorded(ctx)); err != nil {
+	if err := cmp.Or(err, q.deps.recorded()); err != nil {
 		return nil, err
 	}
 

@@ -20,7 +20,7 @@ func (q queryResolver) CallsBetween(ctx context.Context, since, until *time.Time
 	within := period{since, until}
 	size, badSize := pageSize(first, 50)
 	place, badCursor := stepBefore(after)
-	if err := cmp.Or(token("handle", handle), within.check(), badSize, badCursor, q.deps.recorded(ctx)); err != nil {
+	if err := cmp.Or(token("handle", handle), within.check(), badSize, badCursor, q.deps.recorded()); err != nil {
 		return nil, err
 	}
 	if after == nil {

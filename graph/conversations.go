@@ -275,11 +275,7 @@ func (r conversationResolver) Turns(ctx context.Context, c *model.ConversationSt
 func (r conversationResolver) withOlderTurns(
 	ctx context.Context, id conversation.ID, page projections.Page[projections.Completion], before uint64, size int, after *string,
 ) (*model.TurnConnection, error) {
-	recorded, err := r.deps.hasRecords(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if !recorded {
+	if r.deps.Records == nil {
 		return queryResolver(r).turnPage(ctx, page, after)
 	}
 	completed := len(page.Items)

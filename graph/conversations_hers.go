@@ -8,7 +8,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/mail/conversation"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
@@ -49,8 +48,8 @@ func (q queryResolver) conversationOfTurn(ctx context.Context, handle, id string
 	if completed || err != nil {
 		return key, err
 	}
-	if has, err := q.deps.hasRecords(ctx); !has {
-		return "", err
+	if q.deps.Records == nil {
+		return "", nil
 	}
 	attempts, err := q.deps.Records.Mail(ctx, handle, id)
 	if errors.Is(err, steps.ErrTooLarge) {
@@ -60,13 +59,4 @@ func (q queryResolver) conversationOfTurn(ctx context.Context, handle, id string
 		key = attempts[len(attempts)-1].Conversation
 	}
 	return key, err
-}
-
-// hasRecords reports whether there is a record of turns to read.
-func (d *Deps) hasRecords(ctx context.Context) (bool, error) {
-	err := d.recorded(ctx)
-	if errors.Is(err, errNoRecords) || errcode.Is(err, errcode.NeedsUpgrade) {
-		return false, nil
-	}
-	return err == nil, err
 }

@@ -1,7 +1,6 @@
 package graph_test
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/mail/conversation"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
@@ -178,11 +176,10 @@ func TestTurnsGoOnWithThoseThatAreOnlyRecorded(t *testing.T) {
 		after := d.want(fmt.Sprintf(query, ""), `"workKey":"m".*"endCursor":("[^"]+")`)
 		d.want(fmt.Sprintf(query, "after: "+after), `"edges":\[\]`)
 	})
-	atDesk(t, "before the fleet records turns", "read", func(d *desk) {
+	atDesk(t, "in a replay without the record of turns", "read", func(d *desk) {
 		d.record(mailIn("c", "old"))
 		d.complete(mailIn("c", "m"), "yes")
-		d.records.all = d.records.all[:1]
-		d.deps.Level = func(context.Context) (int, error) { return level.Base, nil }
+		d.deps.Records = nil
 		d.want(ofC(`turns { edges { node { completion { workKey } } } }`), `"edges":\[{"node":{"completion":{"workKey":"m"}}}\]`)
 	})
 }

@@ -121,10 +121,6 @@ func (d *dialogueReader) readJobs(ctx context.Context) error {
 
 // readTurns reads the newest completed turns, and then those of which only the record is kept.
 func (d *dialogueReader) readTurns(ctx context.Context) error {
-	recorded, err := d.deps.hasRecords(ctx)
-	if err != nil {
-		return err
-	}
 	completed, err := d.completions(ctx)
 	if err != nil {
 		return err
@@ -136,14 +132,14 @@ func (d *dialogueReader) readTurns(ctx context.Context) error {
 	reads.SetLimit(maxRecordReads)
 	for i, c := range completed {
 		reads.Go(func() (err error) {
-			turns[i], err = d.turn(ctx, remembering, c, recorded)
+			turns[i], err = d.turn(ctx, remembering, c)
 			return err
 		})
 	}
 	if err := reads.Wait(); err != nil {
 		return err
 	}
-	if recorded {
+	if d.deps.Records != nil {
 		turns, err = d.appendOlder(ctx, turns)
 	}
 	slices.Reverse(turns)
@@ -191,7 +187,7 @@ func (d *dialogueReader) completions(ctx context.Context) (all []projections.Com
 }
 
 // turn reads a turn's reply and its mail. If no record has the mail, it asks the seat's memory until remembering ends.
-func (d *dialogueReader) turn(ctx, remembering context.Context, c projections.Completion, recorded bool) (t dialogue.Turn, err error) {
+func (d *dialogueReader) turn(ctx, remembering context.Context, c projections.Completion) (t dialogue.Turn, err error) {
 	if err := d.count(nil); err != nil {
 		return t, err
 	}
@@ -200,7 +196,7 @@ func (d *dialogueReader) turn(ctx, remembering context.Context, c projections.Co
 	if !events.Ledgered(mailType) && mailType != "" && len(c.EventIDs) == 1 { // it read no message
 		return t, d.countTurn(t)
 	}
-	if recorded {
+	if d.deps.Records != nil {
 		t.Mail, err = d.recordedMail(ctx, c)
 	}
 	if len(t.Mail) == 0 && err == nil {

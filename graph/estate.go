@@ -100,7 +100,8 @@ func (m mutationResolver) Reanchor(ctx context.Context, from *string, fromLog, d
 	})
 }
 
-// copiesOf counts a node's copies of the log, and those that are current (P10). Builds of level 1 do not report them.
+// copiesOf counts a node's copies of the log, and those that are current (P10). A replay may show nodes of level 1, which did not
+// report them.
 func copiesOf(n projections.Node) (copies, current *int) {
 	if n.Level < level.Two {
 		return nil, nil

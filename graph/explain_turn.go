@@ -3,7 +3,6 @@ package graph
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
@@ -35,12 +34,7 @@ func (q queryResolver) ExplainTurn(ctx context.Context, handle, eventID string) 
 	if err := cmp.Or(token("handle", handle), line("eventId", eventID, events.MaxMailID)); err != nil {
 		return nil, err
 	}
-	g := &gathering{queryResolver: q, seen: map[explain.MailRef]bool{}}
-	if err := q.deps.recorded(ctx); err == nil {
-		g.hasSteps = true
-	} else if !errors.Is(err, errNoRecords) && !errcode.Is(err, errcode.NeedsUpgrade) {
-		return nil, err
-	}
+	g := &gathering{queryResolver: q, seen: map[explain.MailRef]bool{}, hasSteps: q.deps.Records != nil}
 	if err := g.work(ctx, explain.MailRef{Handle: handle, ID: eventID}); err != nil {
 		return nil, err
 	}

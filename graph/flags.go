@@ -190,9 +190,8 @@ func (r *resolver) turnOfMail(ctx context.Context, handle, eventID string) (turn
 	if err != nil || found {
 		return turn, found, err
 	}
-	recorded, err := r.deps.hasRecords(ctx)
-	if err != nil || !recorded {
-		return turn, false, err
+	if r.deps.Records == nil {
+		return turn, false, nil
 	}
 	older, _, err := conversation.OlderTurns(ctx, r.deps.viewTurns, r.deps.Records, conversation.ID{Handle: handle, Mail: eventID}, 0, 1)
 	if err != nil || len(older) == 0 {

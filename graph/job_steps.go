@@ -10,7 +10,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
@@ -31,24 +30,15 @@ func (q queryResolver) JobSteps(ctx context.Context, id string, first *int, afte
 		return nil, err
 	}
 
-	fleet, err := q.deps.Level(ctx)
-	if err != nil {
-		return nil, err
-	}
-	records := q.deps.Records
-	if fleet < level.Three { // it has no TURNS
-		records = nil
-	}
-
 	// The job is read before its steps. So if it says that its launches have ended, the page has their last steps.
-	j, found, err := q.jobWithSteps(ctx, records, id)
+	j, found, err := q.jobWithSteps(ctx, id)
 	if err != nil || !found {
 		return nil, err
 	}
 
 	page := steps.JobPage{Next: cursor}
-	if records != nil {
-		page, err = records.JobSteps(ctx, j.Handle, j.Key, cursor, limit)
+	if q.deps.Records != nil {
+		page, err = q.deps.Records.JobSteps(ctx, j.Handle, j.Key, cursor, limit)
 	}
 	if err != nil {
 		return nil, err
@@ -56,7 +46,7 @@ func (q queryResolver) JobSteps(ctx context.Context, id string, first *int, afte
 
 	out := &model.JobSteps{Steps: []*model.TurnStep{}}
 	if len(page.Next.Launches) == 0 {
-		out.Unrecorded = text(q.whyUnrecorded(j, fleet))
+		out.Unrecorded = text(q.whyUnrecorded(j))
 	}
 
 	over := launchesEnded(j, q.deps.present())
@@ -80,18 +70,18 @@ func (q queryResolver) JobSteps(ctx context.Context, id string, first *int, afte
 }
 
 // jobWithSteps finds a sandbox job that the caller may see. If its record has expired, its steps say whose it was.
-func (q queryResolver) jobWithSteps(ctx context.Context, records recordReader, id string) (job.Record, bool, error) {
+func (q queryResolver) jobWithSteps(ctx context.Context, id string) (job.Record, bool, error) {
 	j, found, err := q.findJob(ctx, id)
 	if err != nil {
 		return j, false, err
 	}
 
 	key, valid := events.JobKey(id)
-	if j.Kind != "" || !valid || records == nil {
+	if j.Kind != "" || !valid || q.deps.Records == nil {
 		return j, found && job.TraitsOf(j.Kind).Launches, nil
 	}
 
-	handle, err := records.SeatOfJob(ctx, key)
+	handle, err := q.deps.Records.SeatOfJob(ctx, key)
 	if err != nil || handle == "" {
 		return j, false, err
 	}
@@ -109,15 +99,13 @@ func launchesEnded(j job.Record, now time.Time) bool {
 }
 
 // whyUnrecorded returns "" if the launches of j are recorded.
-func (q queryResolver) whyUnrecorded(j job.Record, fleet int) string {
+func (q queryResolver) whyUnrecorded(j job.Record) string {
 	c, _ := q.deps.Company.Company()
 	switch {
 	case j.End == events.JobSeatRemoved: // its record has lost its spec and its launches
 		return "its seat was removed, and none of its steps is kept"
 	case j.Spec != nil && j.Spec.Model == nil:
 		return "its role has no sandbox.model_provider; steps are recorded only for a command that reaches its model through that proxy"
-	case fleet < level.Six && q.deps.Ended.IsZero(): // a replay knows only the level that its streams need
-		return "the fleet is below feature level 6; update all nodes, and then run `tenure fleet upgrade`"
 	case c.Retention().Turns == 0:
 		return "retention.turns is 0, so the company keeps no records"
 	case q.deps.Records == nil:

@@ -31,8 +31,8 @@ func (r *reading) level(ctx context.Context) (int, error) {
 	return level.Reported(newest.Level), err
 }
 
-// withLevel tells callers the highest level that this node supports. Clients use it to tell a node that is
-// too old from a query that is wrong.
+// withLevel tells callers the highest level that this node supports. The command line of release 0.6.0 sends no files
+// to a node that does not tell it.
 func withLevel(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(level.Header, strconv.Itoa(level.Max))

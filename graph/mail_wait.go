@@ -185,8 +185,8 @@ func (r *resolver) addSeat(ctx context.Context, handle string, f *explain.WaitFa
 	}
 	if c := f.Cause(); r.deps.Loads != nil && c.For != "" && (c.For != outcome.ForTurn || f.Job != nil) {
 		d, err := r.deps.Loads.MailDelay(ctx, seat.Holder.NodeID(), handle, ahead.Conversation, ahead.Open.Seq)
-		if err != nil { // an older release never answers, so there the cursor and the view must do
-			f.Unheard = !errcode.Is(err, errcode.UnknownCommand)
+		if err != nil {
+			f.Unheard = true
 		} else {
 			f.Holder = outcome.Cause{For: d.For, Until: d.Until, Detail: d.Why}
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/internal/mail/preview"
 )
@@ -48,7 +47,6 @@ func TestMailIsNotCalledQueuedIfItsHolderIsUnheard(t *testing.T) {
 		want string
 	}{
 		{nil, "queue"},
-		{errcode.New(errcode.UnknownCommand, "an older release"), "queue"},
 		{events.ErrUnavailable, "unknown"},
 	} {
 		h := graph.New(withWaitingMail(acme(t).deps(t), &askedHolder{err: c.err}))

@@ -54,8 +54,8 @@ var isDigest = lazy.Regexp(`^[0-9a-f]{64}$`).MatchString
 
 // addMessages gives turns their mail, as far as that is recorded.
 func (q queryResolver) addMessages(ctx context.Context, turns []*model.TurnEdge, completions []projections.Completion) error {
-	if recorded, err := q.deps.hasRecords(ctx); !recorded {
-		return err
+	if q.deps.Records == nil {
+		return nil
 	}
 	var size atomic.Int64
 	reads, ctx := errgroup.WithContext(ctx)

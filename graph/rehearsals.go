@@ -98,7 +98,7 @@ func (q queryResolver) RehearsalPlan(ctx context.Context, handle string, draft *
 		return nil, model.Badf("last", "write a number from 1 to %d", rehearsal.MaxTurns)
 	}
 	filter, err := turnFilter(&handle, key, nil)
-	if err = cmp.Or(err, q.deps.recorded(ctx)); err != nil {
+	if err = cmp.Or(err, q.deps.recorded()); err != nil {
 		return nil, err
 	}
 	inForce, _ := q.deps.Company.Company()

@@ -5,14 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"mime/multipart"
 	"net/http"
 	"net/url"
-	"strconv"
 	"time"
-
-	"github.com/seat-tenure/tenure/events/level"
 )
 
 // uploadTime is added to the timeout for each file, as a node allows it.
@@ -24,18 +20,9 @@ type Upload struct {
 	Data []byte
 }
 
-// headed is the body of a request that needs headers of its own.
-type headed struct {
-	io.Reader
-	header http.Header
-}
-
 // SendFiles sends mail with attachments under an id, and returns the node's answer, which is JSON. query has the
 // parameters of POST /seats/HANDLE/mail. The request does not wait for the turn.
 func (cl *Client) SendFiles(ctx context.Context, handle, id string, query url.Values, data json.RawMessage, files []Upload) ([]byte, error) {
-	if err := cl.takesFiles(ctx); err != nil {
-		return nil, err
-	}
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)
 	err := form.WriteField("data", string(data))
@@ -53,7 +40,7 @@ func (cl *Client) SendFiles(ctx context.Context, handle, id string, query url.Va
 	ctx, cancel := context.WithTimeoutCause(ctx, cl.timeout, errNoAnswer)
 	defer cancel()
 	header := http.Header{"Content-Type": {form.FormDataContentType()}, "Idempotency-Key": {id}}
-	resp, err := cl.send(ctx, http.MethodPost, "/seats/"+handle+"/mail", query, headed{&body, header})
+	resp, err := cl.sendWith(ctx, header, http.MethodPost, "/seats/"+handle+"/mail", query, &body)
 	if err != nil {
 		return nil, err
 	}
@@ -62,19 +49,4 @@ func (cl *Client) SendFiles(ctx context.Context, handle, id string, query url.Va
 		return nil, cl.refused(resp, answer)
 	}
 	return answer, err
-}
-
-// takesFiles asks before anything is uploaded. An older node would take the form for JSON, and say that it is none.
-func (cl *Client) takesFiles(ctx context.Context) error {
-	resp, body, err := cl.question(ctx, "{__typename}", nil)
-	if err != nil {
-		return err
-	}
-	if resp.StatusCode != http.StatusOK {
-		return cl.refused(resp, body)
-	}
-	if supports, _ := strconv.Atoi(resp.Header.Get(level.Header)); supports < level.Three {
-		return &TooOldError{addr: cl.Addr(), lacks: "attachments"}
-	}
-	return nil
 }

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"time"
@@ -35,11 +34,8 @@ func (cl *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
 		}
 	}
 	_ = json.Unmarshal(body, &answer) // any other answer is explained below
-	switch e := answer.Errors[0]; {
-	case e.Extensions.Refusal != "":
+	if e := answer.Errors[0]; e.Extensions.Refusal != "" {
 		return nil, errcode.New(e.Extensions.Refusal, "%s", display.Text(e.Message))
-	case resp.StatusCode == http.StatusNotFound && e.Message != "":
-		return nil, fmt.Errorf("the node at %s is too old to take a backup; upgrade it, or stop it and use --config", cl.base)
 	}
 	return nil, cl.refused(resp, body)
 }

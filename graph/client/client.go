@@ -153,6 +153,11 @@ var errNoAnswer = errors.New("no answer in time")
 
 // send sends a request and returns the answer, also one with an error status. The caller closes its body.
 func (cl *Client) send(ctx context.Context, method, path string, query url.Values, body io.Reader) (*http.Response, error) {
+	return cl.sendWith(ctx, nil, method, path, query, body)
+}
+
+// sendWith is send with further headers.
+func (cl *Client) sendWith(ctx context.Context, header http.Header, method, path string, query url.Values, body io.Reader) (*http.Response, error) {
 	u := *cl.base
 	u.Path += path
 	u.RawQuery = query.Encode()
@@ -164,9 +169,7 @@ func (cl *Client) send(ctx context.Context, method, path string, query url.Value
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
-	if own, ok := body.(headed); ok {
-		maps.Copy(req.Header, own.header)
-	}
+	maps.Copy(req.Header, header)
 	if deadline, bounded := ctx.Deadline(); bounded {
 		// The node does not begin a command later than that.
 		req.Header.Set("Tenure-Timeout", time.Until(deadline).Round(time.Millisecond).String())

@@ -29,7 +29,7 @@ func (cl *Client) transfer(ctx context.Context, method, path string, version int
 	}
 	answer, err := cl.whole(ctx, resp)
 	if err == nil && resp.StatusCode != http.StatusOK {
-		return nil, cl.withoutRoute("/files", cl.refused(resp, answer))
+		return nil, cl.refused(resp, answer)
 	}
 	return answer, err
 }

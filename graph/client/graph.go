@@ -59,8 +59,7 @@ type answer[T any] struct {
 // Ask sends a query to the node's API and returns its answer as a T. Fields that the node cannot
 // tell now are nil, and Warn says why.
 //
-// A node of an older release answers without the nested fields that it does not have. If it lacks a top-level
-// field, or an argument that has a value, the error is a *TooOldError.
+// If the node's schema lacks a name that the query uses, the error says that the node is too old.
 func Ask[T any](ctx context.Context, cl *Client, query string, variables map[string]any) (T, error) {
 	got, unseen, err := AskPart[T](ctx, cl, query, variables)
 	if unseen != nil {
@@ -74,12 +73,16 @@ func AskPart[T any](ctx context.Context, cl *Client, query string, variables map
 	var none T
 	ctx, cancel := context.WithTimeoutCause(ctx, cl.timeout, errNoAnswer)
 	defer cancel()
-	resp, body, err := cl.exchange(ctx, query, variables)
+	resp, body, err := cl.question(ctx, query, variables)
 	if err != nil {
 		return none, nil, err
 	}
 	var got answer[T]
 	err = json.Unmarshal(body, &got)
+	if old := cl.tooOld(got.Errors); old != nil {
+		return none, nil, old
+	}
+
 	switch {
 	case resp.StatusCode != http.StatusOK && (err != nil || !got.coded()):
 		return none, nil, cl.refused(resp, body)

@@ -80,7 +80,7 @@ type done struct {
 // its code.
 func (cl *Client) Operate(ctx context.Context, act string, arguments map[string]any) (Accepted, error) {
 	fields, twice := "position sagaId", "though asking twice does no harm"
-	switch act { // an older node does not know these fields
+	switch act {
 	case "forgetMemory":
 		fields += " copies"
 	case "stopConversation":
@@ -109,10 +109,7 @@ func (cl *Client) Would(ctx context.Context, act string, arguments map[string]an
 	arguments = maps.Clone(arguments)
 	arguments["dryRun"] = true
 	got, err := cl.operate(ctx, act, arguments, "dryRun { would "+AsOfFields+" }")
-	var said *APIError
 	switch {
-	case errors.As(err, &said) && said.Extensions.Code == codeBadRequest && strings.Contains(said.Message, `"dryRun"`):
-		return DryRun{}, fmt.Errorf("the node at %s runs an older build, which cannot say what it would do; nothing was done", cl.Addr())
 	case got.Typename == "Refused":
 		return DryRun{}, fmt.Errorf("would be refused: %w", got.refusal())
 	case err != nil:

@@ -18,7 +18,7 @@ import (
 )
 
 // TestActs: every act is asked for as the schema has it, and so that a node of the released
-// schema takes it. That node does not take a dry run, so it never acts on one.
+// schema takes it.
 func TestActs(t *testing.T) {
 	now, released := schema(t, "../../schema.graphql"), schema(t, "../../testdata/schema/released.graphql")
 	var document string
@@ -36,6 +36,14 @@ func TestActs(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer cl.Close()
+	fits := func(what string) {
+		for _, s := range []*ast.Schema{now, released} {
+			if _, err := gqlparser.LoadQueryWithRules(s, document, nil); err != nil {
+				t.Errorf("%s: %v\n%s", what, err, document)
+			}
+		}
+	}
+
 	seat := func(more ...string) []string { return append(more, "handle", "reason") }
 	for act, names := range map[string][]string{
 		"drainNode": {"id", "deadline", "reason"}, "cordonNode": {"id", "reason"}, "uncordonNode": {"id", "reason"},
@@ -50,21 +58,11 @@ func TestActs(t *testing.T) {
 		if _, err := cl.Operate(t.Context(), act, arguments); !errcode.Is(err, errcode.NotHeld) {
 			t.Errorf("%s: %v", act, err)
 		}
-		known := released.Mutation.Fields.ForName(act) != nil
-		for _, s := range []*ast.Schema{now, released} {
-			if _, err := gqlparser.LoadQueryWithRules(s, document, nil); err != nil && (s == now || known) {
-				t.Errorf("%s: %v\n%s", act, err, document)
-			}
-		}
+		fits(act)
 		if _, err := cl.Would(t.Context(), act, arguments); !errcode.Is(err, errcode.NotHeld) || !strings.HasPrefix(err.Error(), "would be refused: no") {
 			t.Errorf("a dry run of %s: %v", act, err)
 		}
-		if _, err := gqlparser.LoadQueryWithRules(now, document, nil); err != nil {
-			t.Errorf("a dry run of %s: %v\n%s", act, err, document)
-		}
-		if _, err := gqlparser.LoadQueryWithRules(released, document, nil); err == nil || known && !strings.Contains(err.Error(), `"dryRun"`) {
-			t.Errorf("an older node takes a dry run of %s: %v", act, err)
-		}
+		fits("a dry run of " + act)
 	}
 }
 

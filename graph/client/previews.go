@@ -17,7 +17,7 @@ import (
 const maxEvent = 8 << 20
 
 // OthersID returns the node's refusal if a mail's id belongs to another sender or conversation. Any other error means that
-// this is not known, as when the node has no result under the id. Nodes of earlier releases do not know the question, and give nil.
+// this is not known, as when the node has no result under the id.
 func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation string, follow bool) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, cl.timeout, errNoAnswer)
 	defer cancel()
@@ -39,8 +39,7 @@ func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation s
 	defer resp.Body.Close()
 
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxComplaint)) // what can be read of it
-	lacksRoute := resp.StatusCode == http.StatusNotFound && !strings.Contains(string(body), "has not completed")
-	if resp.StatusCode == http.StatusOK || resp.StatusCode == http.StatusBadRequest || lacksRoute {
+	if resp.StatusCode == http.StatusOK {
 		return nil
 	}
 
@@ -56,8 +55,7 @@ func ownerQuery(from, conversation string) url.Values {
 	return query
 }
 
-// OwnPreviews is Previews, but shows none of another sender's or conversation's mail with that id. Nodes of release 0.5.0
-// cannot tell, and refuse the request.
+// OwnPreviews is Previews, but shows none of another sender's or conversation's mail with that id.
 func (cl *Client) OwnPreviews(ctx context.Context, handle, id, from, conversation string, follow bool, fn func(name string, data []byte)) error {
 	return cl.previews(ctx, handle, id, ownerQuery(from, conversation), follow, fn)
 }

@@ -21,9 +21,6 @@ func (cl *Client) SignIn(ctx context.Context) (url string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if resp.StatusCode == http.StatusNotFound {
-		return "", fmt.Errorf("the node at %s has no console: its build is older than this one", cl.base)
-	}
 	var got struct{ Code string }
 	if resp.StatusCode != http.StatusOK || json.Unmarshal(body, &got) != nil || got.Code == "" {
 		return "", cl.refused(resp, body)

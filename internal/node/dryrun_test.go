@@ -134,7 +134,7 @@ func TestDryRunOfAnOlderHolder(t *testing.T) {
 			_, err := a.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "x", DryRun: dry}, graph.ReleaseSeat{Handle: seat})
 			return err
 		}
-		if err := release(true); !errcode.Is(err, errcode.UnknownCommand) || !strings.Contains(err.Error(), "older build") || acted.Load() != 0 {
+		if err := release(true); !errcode.Is(err, errcode.UnknownCommand) || acted.Load() != 0 {
 			t.Errorf("a dry run: %v; it acted %d times", err, acted.Load())
 		}
 		if err := release(false); err != nil || acted.Load() != 1 {

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"strconv"
 	"time"
@@ -49,7 +48,6 @@ func doubt(a asOf) string {
 
 type apiNode struct {
 	model.Node
-	Level             *int // nil from older nodes
 	PresenceExpiresAt *time.Time
 	Silence           *client.SilentNode
 	Load              *client.Load // nil: not known, or not asked for
@@ -114,16 +112,15 @@ func (p pause) whose() string { return "by " + display.Text(p.By) + ": " + displ
 // apiSeatInFull is a seat with what is asked for one alone.
 type apiSeatInFull struct {
 	apiSeat
-	ExpiresAt       *time.Time `json:"expiresAt"`
-	Preferred       *string    `json:"preferred"`
-	Pause           *pause     `json:"pause"`
-	UnprovenSeconds *int       `json:"unprovenSeconds"`
-	UnprovenWhy     *string    `json:"unprovenWhy"`
-	UnknownCalls    *int       `json:"unknownCalls"`
-	// WithheldTools is null if it is not known, and missing from an older node, which binds nothing.
-	WithheldTools json.RawMessage `json:"withheldTools,omitempty"`
-	BudgetWait    *string         `json:"budgetWait,omitempty"`
-	Handoff       *struct {
+	ExpiresAt       *time.Time           `json:"expiresAt"`
+	Preferred       *string              `json:"preferred"`
+	Pause           *pause               `json:"pause"`
+	UnprovenSeconds *int                 `json:"unprovenSeconds"`
+	UnprovenWhy     *string              `json:"unprovenWhy"`
+	UnknownCalls    *int                 `json:"unknownCalls"`
+	WithheldTools   []model.WithheldTool `json:"withheldTools"` // nil if it is not known
+	BudgetWait      *string              `json:"budgetWait,omitempty"`
+	Handoff         *struct {
 		ID   string  `json:"id"`
 		Step string  `json:"step"`
 		To   *string `json:"to"`

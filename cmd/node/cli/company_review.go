@@ -43,15 +43,11 @@ func (d draft) question() string {
 
 // show prints a result with its diff. The warnings come last, so that a long diff does not push them off the screen.
 func (d draft) show(cmd *cobra.Command, out output, r applyResult, force bool) error {
-	if err := out.changes(r, d.renamed); err != nil || r.Unchanged {
+	if err := out.changes(r, d.renamed); err != nil || r.Unchanged || r.Review == nil {
 		return err
 	}
 
 	stderr := cmd.ErrOrStderr()
-	if r.Review == nil {
-		fmt.Fprintln(stderr, "not checked: the node is too old to list the changed settings, or to say whether a seat would stop")
-		return nil
-	}
 	if out.format == formatText {
 		printDiff(out.w, r.Review)
 	}

@@ -20,7 +20,6 @@ func TestApplyWaitsForTheNextHolder(t *testing.T) {
 		"typo":   {Stops: stop("typo")},
 		"idle":   {AskAgain: true},
 		"fine":   {},
-		"older":  nil,
 	}
 
 	unavailable := &client.APIError{}
@@ -33,7 +32,6 @@ func TestApplyWaitsForTheNextHolder(t *testing.T) {
 		took    time.Duration
 	}{
 		"fine":                 {},
-		"older":                {},
 		"idle":                 {},
 		"typo":                 {"typo", 0},
 		"silent fine":          {"", reviewPause},

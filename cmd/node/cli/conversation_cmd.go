@@ -252,14 +252,9 @@ below it. To see mail that has no conversation, give the mail's id as ID.`,
 func openConversation(ctx context.Context, cl *client.Client, handle, id string, last int) (*openedConversation, error) {
 	for _, by := range []string{"conversation", "eventId"} {
 		got, err := ask[struct{ Conversation *openedConversation }](ctx, cl, conversationQuery, map[string]any{"handle": handle, by: id, "last": last})
-		if err != nil || got.Conversation != nil && got.Conversation.Messages != nil {
+		if err != nil || got.Conversation != nil {
 			return got.Conversation, err
 		}
-	}
-	// An older node leaves out the fields that it lacks, so its conversations would seem to be empty.
-	schema, err := client.Ask[struct{ Message *struct{ Name string } }](ctx, cl, `{ message: __type(name: "ConversationMessage") { name } }`, nil)
-	if err == nil && schema.Message == nil {
-		return nil, cl.TooOld("ConversationMessage")
 	}
 	return nil, fmt.Errorf("seat %s has no conversation %q that you may read; `tenure conversation ls %[1]s` lists them", handle, id)
 }

@@ -24,7 +24,7 @@ func TestEraseAsksAndWaits(t *testing.T) {
 	}{
 		"confirmed":   {"--sender ada --reason r", "y\n", []string{dry, running, done}, exitcode.Fine, "tenure memory forget desk note-1"},
 		"copies":      {"--sender ada --reason r --yes", "", []string{running, done}, exitcode.Fine, "job-1); read it, then: tenure erase --conversation 'c'"},
-		"older node":  {"--sender ada --dry-run", "", []string{dry}, exitcode.Fine, "not known"},
+		"no copies":   {"--sender ada --dry-run", "", []string{dry}, exitcode.Fine, "not known"},
 		"declined":    {"--sender ada --reason r", "n\n", []string{dry}, exitcode.Failed, "erase sender ada for good (found memory 22)? [y/N]"},
 		"dry run":     {"--sender ada --dry-run --yes", "", []string{dry}, exitcode.Fine, "dry run: nothing was changed"},
 		"a lost node": {"--sender ada --reason r --yes", "", []string{running, `{}`}, exitcode.Failed, "the erasure goes on, and `tenure erasure show e1`"},

@@ -22,8 +22,7 @@ type apiFleet struct {
 	SeatCount int          `json:"seatCount"`
 	HeldCount int          `json:"heldCount"`
 	LeaseTTL  string       `json:"leaseTtl"`
-	// Level is nil if the node is too old to say.
-	Level *int `json:"level"`
+	Level     int          `json:"level"`
 	// Unplaceable is nil while nobody can tell.
 	Unplaceable []string `json:"unplaceable"`
 	// Failing are the first seats whose newest turn failed; nil while nobody can tell.

@@ -23,7 +23,7 @@ type fleetEvidence struct {
 		Age     string    `json:"age"`
 		Chain   string    `json:"chain"`
 	} `json:"backup,omitempty"`
-	// TokenFiles is nil if the node has no file of tokens, or is too old to compare it.
+	// TokenFiles is nil if the node has no file of tokens.
 	TokenFiles *model.TokenFiles `json:"tokenFiles,omitempty"`
 }
 

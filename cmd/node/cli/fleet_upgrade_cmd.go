@@ -34,16 +34,14 @@ it again changes nothing. It needs a token with the role admin.`,
 func (f apiFleet) levelRows() [][]string {
 	highest := 0
 	for _, n := range f.Nodes {
-		if n.Level != nil {
-			highest = max(highest, *n.Level)
-		}
+		highest = max(highest, n.Level)
 	}
-	if f.Level == nil || highest <= *f.Level {
+	if highest <= f.Level {
 		return nil
 	}
 	var older []string
 	for _, n := range f.Nodes {
-		if (n.Level == nil || *n.Level < highest) && n.State != "LAPSED" {
+		if n.Level < highest && n.State != "LAPSED" {
 			older = append(older, display.Text(n.ID))
 		}
 	}
@@ -51,5 +49,5 @@ func (f apiFleet) levelRows() [][]string {
 	if len(older) > 0 {
 		next = "still to upgrade: " + list(older)
 	}
-	return [][]string{{"level", fmt.Sprintf("%d; %s", *f.Level, next)}}
+	return [][]string{{"level", fmt.Sprintf("%d; %s", f.Level, next)}}
 }

@@ -100,7 +100,7 @@ func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args, set
 		return err
 	}
 	if cmd.Name() == "approve" || cmd.Name() == "answer" {
-		if j.Why != nil && j.State == model.JobStateWaiting && !j.hasMark(*j.Why) { // an older node has no mark for it
+		if j.Why != nil && j.State == model.JobStateWaiting && !j.hasMark(*j.Why) { // only an approval has a mark for it
 			cl.Warn(display.Line(*j.Why))
 		}
 		for _, m := range j.Marks {

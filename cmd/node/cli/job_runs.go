@@ -16,7 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/display"
 )
 
-// This file shows the issues, pull requests and costs of runs. A node of an earlier release sends no title and no usage.
+// This file shows the issues, pull requests and costs of runs.
 
 const (
 	runFields       = ` issueUrl pullRequestUrl issueTitle usage { tokens inputTokens cachedTokens outputTokens usd exact }`

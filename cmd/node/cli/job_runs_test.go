@@ -29,15 +29,15 @@ func TestRunsOnTheCommandLine(t *testing.T) {
 		stdout  []string
 		stderr  string
 	}{
-		"a run":         {"job ls", []string{jobs(job + run), empty}, []string{"KIND", "FOR", "node-1  #13  ~$0.25  #12 An empty cart"}, ""},
-		"an older node": {"job ls", []string{jobs(job + issue), empty}, []string{"node-1  team/shop#12"}, ""},
-		"no issue":      {"job ls", []string{jobs(job + `"handle":"dev"`), empty}, []string{"KIND", "FOR", "NODE    ABOUT", "You are"}, ""},
-		"a bad title":   {"job ls", []string{jobs(job + issue + `,"issueTitle":"\u001b[2J"`), empty}, []string{`#12 "\x1b[2J"`}, ""},
-		"queued":        {"job ls", []string{jobs(job + run), queued}, nil, "dev has 2 mails" + waiting},
-		"partly read":   {"job ls", []string{jobs(job + run), strings.Replace(queued, "true", "false", 1)}, nil, "dev has at least 2 mails" + waiting},
-		"not allowed":   {"job ls", []string{jobs(job + run), denied}, nil, "is unknown\n"},
-		"no run":        {"job ls", []string{noJobs}, nil, ""},
-		"a script":      {"job ls -o json", []string{jobs(job + run)}, []string{`"jobs"`}, ""},
+		"a run":       {"job ls", []string{jobs(job + run), empty}, []string{"KIND", "FOR", "node-1  #13  ~$0.25  #12 An empty cart"}, ""},
+		"no title":    {"job ls", []string{jobs(job + issue), empty}, []string{"node-1  team/shop#12"}, ""},
+		"no issue":    {"job ls", []string{jobs(job + `"handle":"dev"`), empty}, []string{"KIND", "FOR", "NODE    ABOUT", "You are"}, ""},
+		"a bad title": {"job ls", []string{jobs(job + issue + `,"issueTitle":"\u001b[2J"`), empty}, []string{`#12 "\x1b[2J"`}, ""},
+		"queued":      {"job ls", []string{jobs(job + run), queued}, nil, "dev has 2 mails" + waiting},
+		"partly read": {"job ls", []string{jobs(job + run), strings.Replace(queued, "true", "false", 1)}, nil, "dev has at least 2 mails" + waiting},
+		"not allowed": {"job ls", []string{jobs(job + run), denied}, nil, "is unknown\n"},
+		"no run":      {"job ls", []string{noJobs}, nil, ""},
+		"a script":    {"job ls -o json", []string{jobs(job + run)}, []string{`"jobs"`}, ""},
 		"shown": {
 			"job show j", []string{`{"data":{"job":{` + job + run + `,"ran":"PT90S","retries":1,"checkpoint":{"skipped":"too large"}}}}`},
 			[]string{"An empty cart", "~$0.25", "120: 100 input, of which 60 cached, and 20 output; not exact", "1m30s", "retries", "none is stored", "too large"}, "",

@@ -119,7 +119,7 @@ func (o output) memoryRow(r memoryRow) error {
 
 type recalledRow struct {
 	Matched []string  `json:"matched"`
-	Weak    *bool     `json:"weak,omitempty"` // nil from older nodes
+	Weak    bool      `json:"weak"`
 	Row     memoryRow `json:"row"`
 }
 
@@ -177,7 +177,7 @@ func (c *cli) recall(cmd *cobra.Command, variables map[string]any) error {
 		header: []string{"ID", "WHEN", "FROM", "MATCHED", "SAYS"},
 		row: func(h recalledRow) []string {
 			matched := list(h.Matched)
-			if h.Weak != nil && *h.Weak {
+			if h.Weak {
 				matched += " (weak)"
 			}
 			return []string{display.Text(h.Row.ID), ago(h.Row.At, c.now()), h.Row.origin(), matched, h.Row.brief()}

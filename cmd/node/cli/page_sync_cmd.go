@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -127,8 +126,6 @@ func (s *syncing) stored(cmd *cobra.Command) (documents.Stored, error) {
 		switch {
 		case err != nil:
 			return documents.Stored{}, err
-		case slices.ContainsFunc(list.Nodes(), func(p records.Path) bool { return p.Digest == nil }):
-			return documents.Stored{}, errors.New("the node that answered is too old to sync pages; upgrade all nodes, and run tenure fleet upgrade")
 		case !warned && (list.Lag == nil || *list.Lag > 0):
 			warn(cmd, "no copy of the estate is known to be current, so this sync may miss a change; run it again later")
 			warned = true

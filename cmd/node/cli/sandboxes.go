@@ -14,8 +14,7 @@ import (
 const (
 	sandboxHostFields = `hosts { node closed slots free jobs { id handle } }`
 	sandboxFields     = `sandboxes { queued ` + sandboxHostFields + ` }`
-	// sandboxHostsQuery has seatCount so that a field is left for a node that is too old for the other.
-	sandboxHostsQuery = `query { fleet { seatCount sandboxes { ` + sandboxHostFields + ` } } }`
+	sandboxHostsQuery = `query { fleet { sandboxes { ` + sandboxHostFields + ` } } }`
 )
 
 // apiSandboxes is model.Sandboxes, but writes what is unknown as null.

@@ -49,7 +49,7 @@ again. It is shown until a turn completes. "tenure seat show" has the whole erro
 TURNS shows how many turns are running, and how many may run at once. WAITING counts the
 conversations that have mail due but no running turn, and shows the longest wait among them.
 A + means that there may be more such conversations. Both columns are unknown if the holder
-does not answer, or runs an older build.`,
+does not answer.`,
 		Example: "  tenure seat ls\n  tenure seat ls --state UNOWNED\n  tenure seat ls --failing\n  tenure seat ls --node node-1 -o jsonl\n  tenure seat ls --prefix sales-",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

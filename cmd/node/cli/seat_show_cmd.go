@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -109,7 +108,7 @@ func (c *cli) seatCard(out output, s apiSeatInFull) error {
 	rows = append(rows, withheldRows(s.WithheldTools)...)
 	if s.UnprovenSeconds != nil {
 		unproven := human(time.Duration(*s.UnprovenSeconds) * time.Second)
-		if s.UnprovenWhy != nil { // an older build does not say
+		if s.UnprovenWhy != nil { // an old export does not say
 			unproven += ": " + display.Text(*s.UnprovenWhy)
 		}
 		rows = append(rows, []string{"unproven", unproven})
@@ -127,12 +126,10 @@ func (c *cli) seatCard(out output, s apiSeatInFull) error {
 	return c.tenureTable(out, s.Tenures)
 }
 
-func withheldRows(answer json.RawMessage) (rows [][]string) {
-	if string(answer) == "null" {
+func withheldRows(tools []model.WithheldTool) (rows [][]string) {
+	if tools == nil {
 		return [][]string{{"withheld", "not known: no node that holds the seat answered"}}
 	}
-	var tools []model.WithheldTool
-	_ = json.Unmarshal(answer, &tools) // an older node leaves it out
 	for _, t := range tools {
 		rows = append(rows, []string{"withheld", display.Text(t.Tool) + ", which lacks the bound argument " + display.Text(t.Argument)})
 	}

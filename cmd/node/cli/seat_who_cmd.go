@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -21,21 +20,13 @@ const holdingQuery = `query($handle: ID!, $at: PointInTime) { ` + asOfFields + `
   }
 }`
 
-// whoQuery and whoNowQuery are for older nodes, which lack the field holding.
-const whoQuery = `query($handle: ID!, $at: PointInTime!) { ` + asOfFields + ` tenure: holderAt(handle: $handle, at: $at) { ` + tenureFields + ` } seat(handle: $handle) { handle } }`
-
-// whoNowQuery names no time: the caller's clock may differ from the broker's, whose stamps decide.
-const whoNowQuery = `query($handle: ID!) { ` + asOfFields + ` seat(handle: $handle) { tenures(first: 1) { edges { node { ` + tenureFields + ` } } } } }`
-
 type heldThen struct {
 	AsOf   asOf       `json:"asOf"`
 	Tenure *apiTenure `json:"tenure"` // nil: no node held the seat, or a restore lost that time
 	Seat   *struct {
-		Handle  string                 `json:"handle"`
-		Tenures client.Page[apiTenure] `json:"tenures"` // the newest, if no time was given
+		Handle string `json:"handle"`
 	} `json:"seat,omitempty"` // nil: there has never been one
 
-	// An older node tells none of these.
 	Certainty string       `json:"certainty,omitempty"`
 	Why       string       `json:"why,omitempty"`
 	Lapse     *model.Lapse `json:"lapse,omitempty"` // of the tenure
@@ -109,9 +100,6 @@ func whoHeld(ctx context.Context, cl *client.Client, handle string, at *moment) 
 		heldThen
 		Holding heldThen
 	}](ctx, cl, holdingQuery, variables)
-	if errors.As(err, new(*client.TooOldError)) {
-		return whoHeldOnOlderNode(ctx, cl, handle, at)
-	}
 	if err != nil {
 		return heldThen{}, err
 	}
@@ -126,23 +114,6 @@ func whoHeld(ctx context.Context, cl *client.Client, handle string, at *moment) 
 		at.value = map[string]any{"position": got.AsOf.Position}
 	}
 
-	return got, nil
-}
-
-func whoHeldOnOlderNode(ctx context.Context, cl *client.Client, handle string, at *moment) (heldThen, error) {
-	variables := map[string]any{"handle": handle}
-	if at.value != nil {
-		at.into(variables)
-		return ask[heldThen](ctx, cl, whoQuery, variables)
-	}
-	got, err := ask[heldThen](ctx, cl, whoNowQuery, variables)
-	if err != nil || got.Seat == nil {
-		return got, err
-	}
-	at.value = map[string]any{"position": got.AsOf.Position}
-	if newest := got.Seat.Tenures.Edges; len(newest) > 0 && newest[0].Node.EndedPosition == nil {
-		got.Tenure = &newest[0].Node
-	}
 	return got, nil
 }
 

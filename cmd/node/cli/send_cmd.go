@@ -25,16 +25,9 @@ const (
 	maxData     = events.MaxMailData
 )
 
-const sendMutation = `mutation($handle: ID!, $type: String!, $data: JSON!, $id: ID!, $conversation: String) {
-  sendMessage(handle: $handle, type: $type, data: $data, id: $id, conversation: $conversation) { id mailSequence }
+const sendMutation = `mutation($handle: ID!, $type: String!, $data: JSON!, $id: ID!, $conversation: String, $sender: MessageSender, $replyTo: String) {
+  sendMessage(handle: $handle, type: $type, data: $data, id: $id, conversation: $conversation, sender: $sender, replyTo: $replyTo) { id mailSequence }
 }`
-
-// sendFor is the mutation for mail with somebody's words. Only that names the sender, which older
-// nodes do not know.
-var sendFor = strings.NewReplacer("$conversation: String", "$conversation: String, $sender: MessageSender", "conversation: $conversation", "conversation: $conversation, sender: $sender").Replace(sendMutation)
-
-// withReplyTo adds replyTo to one of these mutations. Older nodes do not know that either.
-var withReplyTo = strings.NewReplacer("$id: ID!", "$id: ID!, $replyTo: String", "id: $id", "id: $id, replyTo: $replyTo")
 
 type sendFlags struct {
 	// namesOwner says that from and conversation are all of the mail's owner, and that a person chose its id.
@@ -115,22 +108,18 @@ func (c *cli) send(cmd *cobra.Command, handle string, f sendFlags) error {
 	if err != nil {
 		return err
 	}
-	mutation := sendMutation
-	if variables["sender"] != nil {
-		mutation = sendFor
-	}
 	if cmd.Flags().Changed("reply-to") {
 		if !strings.HasPrefix(f.replyTo, events.CallbackPrefix) {
 			return exitcode.Usagef("--reply-to: write callback:NAME, with a name under callbacks in the company file")
 		}
-		mutation, variables["replyTo"] = withReplyTo.Replace(mutation), f.replyTo
+		variables["replyTo"] = f.replyTo
 	}
 	if f.uploads, err = readUploads(cmd, f); err != nil {
 		return err
 	}
 	f.namesOwner = f.id != ""
 
-	return c.submit(cmd, handle, f, mutation, variables)
+	return c.submit(cmd, handle, f, sendMutation, variables)
 }
 
 // submit runs a mutation that sends mail, and waits as the flags say.

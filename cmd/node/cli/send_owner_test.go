@@ -16,19 +16,18 @@ func TestSendPrintsOnlyAResultThatIsItsOwn(t *testing.T) {
 	t.Parallel()
 	const result = `{"data":{"sendMessage":{"id":"7","mailSequence":"1"},"completion":{"handle":"dev","outcome":"done","reply":"private"}}}`
 	const schedule = "a schedule's run, whose conversation the command does not know"
-	codes := map[int]string{409: "REFUSED", 404: "NOT_FOUND", 503: "UNAVAILABLE", 400: "BAD_REQUEST"}
+	codes := map[int]string{409: "REFUSED", 404: "NOT_FOUND", 503: "UNAVAILABLE"}
 
 	for name, c := range map[string]struct {
 		checks []int // the statuses of the node's answers; the last one stays
 		exit   int
 	}{
-		"its own":               {[]int{404, 200}, 0},
-		"after a failed check":  {[]int{404, 503, 200}, 0},
-		"on an earlier release": {[]int{400}, 0},
-		"another's at once":     {[]int{409, 200}, 1},
-		"another's in the end":  {[]int{404, 409}, 1},
-		schedule:                {[]int{409}, 0},
-		"never confirmed":       {[]int{404}, 4},
+		"its own":              {[]int{404, 200}, 0},
+		"after a failed check": {[]int{404, 503, 200}, 0},
+		"another's at once":    {[]int{409, 200}, 1},
+		"another's in the end": {[]int{404, 409}, 1},
+		schedule:               {[]int{409}, 0},
+		"never confirmed":      {[]int{404}, 4},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

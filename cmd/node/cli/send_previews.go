@@ -22,8 +22,8 @@ const lastPreviewsFor = time.Second
 // margin begins each line of an agent's, which thus cannot pass for one of ours.
 const margin = "│ "
 
-// showPreviews shows the turn while it runs, if stderr is a terminal. ended is closed when there is no more to show,
-// also at once by a node that is too old. The caller must call stop, and say whether the turn has completed.
+// showPreviews shows the turn while it runs, if stderr is a terminal. ended is closed when there is no more to show.
+// The caller must call stop, and say whether the turn has completed.
 func (w *turnWait) showPreviews(ctx context.Context, view *turnView) (ended <-chan struct{}, stop func(completed bool)) {
 	if view.terminal = display.Terminal(w.stderr) || w.terminal != nil && w.terminal(); !view.terminal {
 		return nil, func(bool) {}

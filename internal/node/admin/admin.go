@@ -239,9 +239,6 @@ func (o *Operator) on(ctx context.Context, node string, only events.Incarnation,
 	if errors.Is(err, events.ErrUnknown) && ctx.Err() == nil {
 		raw, err = o.Bus.Ask(ctx, node, name, req) // the same id: it is settled, not done twice
 	}
-	if commands.DryRuns(ctx) && errcode.Is(err, errcode.UnknownCommand) {
-		err = errcode.New(errcode.UnknownCommand, "node %q runs an older build, which cannot say what it would do; nothing was done", node)
-	}
 	if err != nil {
 		return graph.Done{}, refusedBy(err, node)
 	}
@@ -300,7 +297,8 @@ func (o *Operator) act(ctx context.Context, by graph.Act, op graph.Operation) (g
 	case graph.ReleaseSeat:
 		return o.onHolder(ctx, op.Handle, cmdRelease, by, busArgs{Handle: op.Handle})
 	case graph.StopConversation:
-		return o.stopOnHolder(ctx, by, op)
+		// This is a command and not a question: one that came late, or twice, would end a later turn.
+		return o.onHolder(ctx, op.Handle, cmdStop, by, busArgs{Handle: op.Handle, Conversation: op.Conversation})
 	case graph.ForgetMemory:
 		return o.forgetMemory(ctx, by, op)
 	case graph.PinSkill:

@@ -26,7 +26,6 @@ func DrainStopped(ctx context.Context) error {
 var (
 	LoadOf     = loadOf
 	SerialLoad = serialLoad
-	PausedTurn = pausedTurn
 )
 
 // LogCommand carries out a command about a conversation that does nothing.

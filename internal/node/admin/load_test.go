@@ -75,17 +75,6 @@ func TestLoadNamesTheLimit(t *testing.T) {
 	}
 }
 
-// TestOlderHoldersRunOneTurn: they name a turn's mail, and not how many turns there were.
-func TestOlderHoldersRunOneTurn(t *testing.T) {
-	for want, found := range []turn.PauseFound{
-		{State: turn.FoundNone}, {State: turn.FoundStopped, Mail: []string{"a", "b"}}, {State: turn.FoundStopped, Mail: []string{"a", "b"}, Turns: 2},
-	} {
-		if got := *admin.PausedTurn(found).Turns; got != want {
-			t.Errorf("%+v: %d turns, want %d", found, got, want)
-		}
-	}
-}
-
 // TestSeatThatIsAboutToMoveDoesNotBlameItsConcurrency: its inbox is counted like that of a serial seat, but it has free places.
 func TestSeatThatIsAboutToMoveDoesNotBlameItsConcurrency(t *testing.T) {
 	mail := []inbox.Waiting{{}, {Open: events.OpenMail{Run: "r1"}}} // a sandbox holds up only its own conversation

@@ -64,8 +64,6 @@ func (o *Operator) Paused(ctx context.Context, handle string, position uint64) *
 		switch {
 		case err == nil:
 			return pausedTurn(found)
-		case errcode.Is(err, errcode.UnknownCommand):
-			return notKnown("node %q runs an older build: a turn there ends at its next call, and goes on until then", now.Owner.NodeID())
 		case !errcode.Is(err, errcode.NotHeld) || ctx.Err() != nil:
 			return notKnown("node %q holds the seat and does not answer, so it is not known whether a turn still runs there", now.Owner.NodeID())
 		}
@@ -86,10 +84,7 @@ func pausedTurn(f turn.PauseFound) *model.PausedTurn {
 	if !state.IsValid() { // a newer build's
 		return notKnown("the seat's holder says %q, which this node does not understand", f.State)
 	}
-	out := &model.PausedTurn{State: state, Mail: append([]string{}, f.Mail...), Processes: f.Processes}
-	if out.Turns = &f.Turns; f.Turns == 0 && len(f.Mail) > 0 { // an older build runs one turn, and does not say so
-		out.Turns = new(1)
-	}
+	out := &model.PausedTurn{State: state, Mail: append([]string{}, f.Mail...), Turns: &f.Turns, Processes: f.Processes}
 	if f.State == turn.FoundNone {
 		return out
 	}
