@@ -217,7 +217,7 @@ func attemptOf(a steps.Attempt) *model.Attempt {
 		Number: a.Attempt, Epoch: model.Epoch(a.Epoch), Node: a.Owner.NodeID(), Began: a.Began, StepCount: len(a.Steps) + a.Missing(),
 	}
 	if end, over := a.End(); over {
-		out.Outcome, out.Took, out.Error, out.Usage = text(end.Outcome), new(end.Took.Duration()), text(end.Error), stepUsageOf(end.Usage)
+		out.Outcome, out.Took, out.Error, out.Usage = text(end.Outcome), new(model.Elapsed(end.Took.Duration())), text(end.Error), stepUsageOf(end.Usage)
 	}
 	return out
 }
@@ -242,7 +242,7 @@ func stepOf(attempt int, s events.TurnStep) *model.TurnStep {
 	case events.StepResumed:
 		out.ResumedSteps = new(s.Taken)
 	case events.StepAnswer, events.StepReview, events.StepCall, events.StepOwnTool, events.StepEnded:
-		out.Took = new(s.Took.Duration())
+		out.Took = new(model.Elapsed(s.Took.Duration()))
 	default:
 	}
 

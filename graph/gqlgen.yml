@@ -19,6 +19,8 @@ autobind:
 
 omit_root_models: true
 omit_getters: true
+# The command line must read the enum values of a newer node.
+omit_enum_json_marshalers: true
 omit_gqlgen_version_in_file_notice: true
 # Never: go.mod belongs to people.
 skip_mod_tidy: true
@@ -33,7 +35,7 @@ models:
   Time:
     model: github.com/seat-tenure/tenure/graph/model.Time
   Duration:
-    model: github.com/seat-tenure/tenure/graph/model.Duration
+    model: [github.com/seat-tenure/tenure/graph/model.Duration, github.com/seat-tenure/tenure/graph/model.Elapsed]
   Position:
     model: github.com/seat-tenure/tenure/graph/model.Position
   Epoch:
@@ -80,6 +82,15 @@ models:
     model: github.com/seat-tenure/tenure/events.TaskNote
   Caller:
     model: github.com/seat-tenure/tenure/graph/model.Caller
+  Attempt:
+    fields:
+      took: {type: "*github.com/seat-tenure/tenure/graph/model.Elapsed"}
+  TurnStep:
+    fields:
+      took: {type: "*github.com/seat-tenure/tenure/graph/model.Elapsed"}
+  Saga:
+    fields:
+      darkFor: {type: "*github.com/seat-tenure/tenure/graph/model.Elapsed"}
   CompanyRevision:
     fields:
       document: {resolver: true}

@@ -63,8 +63,7 @@ func sagaOf(s projections.Saga) *model.Saga {
 	}
 	out.EndedAt, out.Outcome = stamped(s.LastAt), text(string(s.Outcome))
 	if s.Kind == projections.SagaHandoff && s.Outcome == projections.SagaCompleted {
-		dark := s.DarkFor.Duration()
-		out.DarkFor = &dark
+		out.DarkFor = new(model.Elapsed(s.DarkFor.Duration()))
 	}
 	return out
 }

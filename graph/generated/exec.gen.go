@@ -11122,7 +11122,7 @@ type Mutation {
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
-  "Ends the turn that runs in one conversation, and pauses nothing: the conversation's next mail starts as usual. Its mail is recorded and not run again. Accepted.turn says what was ended. Refused with NOT_HELD, MOVING, or UNKNOWN_COMMAND if an older build holds the seat."
+  "Ends the turn that runs in one conversation, and pauses nothing: the conversation's next mail starts as usual. Its mail is recorded and not run again. Accepted.turn says what was ended. Refused with NOT_HELD or MOVING."
   stopConversation(
     "Handle of the seat."
     handle: ID!
@@ -12017,7 +12017,7 @@ type TokenFiles {
   same: [ID!]!
   "The nodes whose file differs from it."
   different: [ID!]!
-  "The nodes that did not answer, or are too old to."
+  "The nodes that did not answer."
   unknown: [ID!]!
 }
 
@@ -12173,7 +12173,7 @@ type Node {
   since: Time
   "How many seats have a tenure in force by this node."
   seatsHeld: Int
-  "The load of those seats. Null when the node does not answer, or runs an older build."
+  "The load of those seats. Null when the node does not answer."
   load: Load
   "It cannot serve its seats and has given them back; no share counts on it."
   seatsWithdrawn: Boolean!
@@ -12262,7 +12262,7 @@ type Seat {
   silence: Silence
   "Whether a turn of the tenure in force runs now; null when the log does not say."
   working: Boolean
-  "Its running turns and waiting conversations, as its holder says now. Null when no node runs the seat, or its holder does not answer or runs an older build."
+  "Its running turns and waiting conversations, as its holder says now. Null when no node runs the seat, or its holder does not answer."
   load: Load
   "Its completed turns in each of the last 24 hours, oldest first; null if that is not known."
   turnsByHour: [HourTurns!]
@@ -12272,7 +12272,7 @@ type Seat {
   lastError: LastError!
   "Why the last attempt to start the seat failed. It stays during retries, and is null once a node has started the seat."
   startError: String
-  "Why the teardown is failing, as the holder first reported it, with what to end by hand. Null when none is failing, or when an older build holds the seat."
+  "Why the teardown is failing, as the holder first reported it, with what to end by hand. Null when none is failing, or when the holder did not report it."
   unprovenWhy: String
   "How many of its agents' calls have the outcome UNKNOWN. Null when no node holds the seat, or its holder does not answer."
   unknownCalls: Int
@@ -14504,7 +14504,7 @@ type Path {
   path: String!
   "Its newest version."
   version: Int!
-  "A digest of a page's text. Null for a file, or if the answering copy is of an earlier release."
+  "A digest of a page's text. Null for a file."
   digest: String
   "Null unless a sync has made the page."
   origin: PageOrigin
@@ -23862,8 +23862,8 @@ func (ec *executionContext) _Attempt_took(ctx context.Context, field graphql.Col
 			return obj.Took, nil
 		},
 		nil,
-		func(ctx context.Context, selections ast.SelectionSet, v *time.Duration) graphql.Marshaler {
-			return ec.marshalODuration2ᚖtimeᚐDuration(ctx, selections, v)
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Elapsed) graphql.Marshaler {
+			return ec.marshalODuration2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐElapsed(ctx, selections, v)
 		},
 		true,
 		false,
@@ -47803,8 +47803,8 @@ func (ec *executionContext) _Saga_darkFor(ctx context.Context, field graphql.Col
 			return obj.DarkFor, nil
 		},
 		nil,
-		func(ctx context.Context, selections ast.SelectionSet, v *time.Duration) graphql.Marshaler {
-			return ec.marshalODuration2ᚖtimeᚐDuration(ctx, selections, v)
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Elapsed) graphql.Marshaler {
+			return ec.marshalODuration2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐElapsed(ctx, selections, v)
 		},
 		true,
 		false,
@@ -52638,8 +52638,8 @@ func (ec *executionContext) _TurnStep_took(ctx context.Context, field graphql.Co
 			return obj.Took, nil
 		},
 		nil,
-		func(ctx context.Context, selections ast.SelectionSet, v *time.Duration) graphql.Marshaler {
-			return ec.marshalODuration2ᚖtimeᚐDuration(ctx, selections, v)
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Elapsed) graphql.Marshaler {
+			return ec.marshalODuration2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐElapsed(ctx, selections, v)
 		},
 		true,
 		false,
@@ -70496,6 +70496,22 @@ func (ec *executionContext) marshalODryRun2ᚖgithubᚗcomᚋseatᚑtenureᚋten
 		return graphql.Null
 	}
 	return ec._DryRun(ctx, sel, v)
+}
+
+func (ec *executionContext) unmarshalODuration2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐElapsed(ctx context.Context, v any) (*model.Elapsed, error) {
+	if v == nil {
+		return nil, nil
+	}
+	var res = new(model.Elapsed)
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalODuration2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐElapsed(ctx context.Context, sel ast.SelectionSet, v *model.Elapsed) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return v
 }
 
 func (ec *executionContext) unmarshalODuration2ᚖtimeᚐDuration(ctx context.Context, v any) (*time.Duration, error) {

@@ -3,7 +3,6 @@
 package model
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"strconv"
@@ -29,17 +28,17 @@ type Accepted struct {
 	// Its events are in the fleet log at this position or behind it; those of a change to a seat's memory are in the stream of memories.
 	Position Position `json:"position"`
 	// The saga that carries it out; null when it needs none.
-	SagaID *string `json:"sagaId,omitempty"`
+	SagaID *string `json:"sagaId"`
 	// What a dry run found: then nothing is done, and nothing has begun. Null unless one was asked for.
-	DryRun *DryRun `json:"dryRun,omitempty"`
+	DryRun *DryRun `json:"dryRun"`
 	// Where copies of what was forgotten may still be, a sentence each; null for other operations. If the answer was lost, ask again; the second answer names fewer rows.
-	Copies []string `json:"copies,omitempty"`
+	Copies []string `json:"copies"`
 	// What stopConversation found; null for other operations.
-	Turn *PausedTurn `json:"turn,omitempty"`
+	Turn *PausedTurn `json:"turn"`
 	// What the agent had begun in a conversation that a person has now; null if there is nothing, and for other operations.
-	UnderWay []*UnderWay `json:"underWay,omitempty"`
+	UnderWay []*UnderWay `json:"underWay"`
 	// The step that resizeLog took; null for other operations, and for a dry run.
-	Resize *ResizeStep `json:"resize,omitempty"`
+	Resize *ResizeStep `json:"resize"`
 }
 
 func (Accepted) IsOperationResult() {}
@@ -69,11 +68,11 @@ type Alarm struct {
 // What an apply does, or would do: handles of seats, sorted, against the revision in force before.
 type ApplyResult struct {
 	// The revision in force afterwards; null when the document has problems, and when a dry run finds that it would become a new one.
-	Revision *int `json:"revision,omitempty"`
+	Revision *int `json:"revision"`
 	// Whether the document is in force already, so that nothing changes.
 	Unchanged bool `json:"unchanged"`
 	// Revision that the lists compare with; null when none was applied before.
-	Before *int `json:"before,omitempty"`
+	Before *int `json:"before"`
 	// Seats that come.
 	Added []string `json:"added"`
 	// Seats that go: their holders give them up, and their mailboxes are deleted after a grace. A role that becomes a human's is among them.
@@ -89,7 +88,7 @@ type ApplyResult struct {
 	// What the document may say but probably does not mean, as tenure company validate reports it. Warnings never keep it from being applied.
 	Warnings []*Problem `json:"warnings"`
 	// What the document would do to the running fleet. Only a dry run of applyCompany has it, for a document that has no problems and is not in force. The nodes are asked only if this field is selected. applyCompany itself refuses nothing because of it.
-	Review *ApplyReview `json:"review,omitempty"`
+	Review *ApplyReview `json:"review"`
 }
 
 // What a document would do to the running fleet.
@@ -113,11 +112,11 @@ type ApplyReview struct {
 // How far the archive has been written. All fields are null before its first segment.
 type Archive struct {
 	// The SHA-256 of the newest segment's note, in hexadecimal. `tenure audit --head` takes it.
-	Head *string `json:"head,omitempty"`
+	Head *string `json:"head"`
 	// When that segment was written.
-	WrittenAt *time.Time `json:"writtenAt,omitempty"`
+	WrittenAt *time.Time `json:"writtenAt"`
 	// How long ago that is.
-	Age *time.Duration `json:"age,omitempty"`
+	Age *time.Duration `json:"age"`
 }
 
 // What an answer is as of, in the order of the log.
@@ -129,9 +128,9 @@ type AsOf struct {
 	// Cursor of that event: a subscription that begins behind it misses nothing.
 	Cursor string `json:"cursor"`
 	// When the broker stored that event; null when nothing was read. In a quiet fleet that is long ago: copy says whether there is anything newer.
-	AsOf *time.Time `json:"asOf,omitempty"`
+	AsOf *time.Time `json:"asOf"`
 	// How many events the log is known to have beyond the position; null when that is not known.
-	Lag *int `json:"lag,omitempty"`
+	Lag *int `json:"lag"`
 	// What the answering node's copy of the fleet log is worth.
 	Copy CopyState `json:"copy"`
 }
@@ -143,11 +142,11 @@ type Attachment struct {
 	// Its media type, as the sender gave it.
 	Type string `json:"type"`
 	// Its size; null when that is not known.
-	Bytes *int64 `json:"bytes,omitempty"`
+	Bytes *int64 `json:"bytes"`
 	// Why it was not stored.
-	LeftOut *string `json:"leftOut,omitempty"`
+	LeftOut *string `json:"leftOut"`
 	// Where GET finds its bytes, relative to the API's address; null if it was not stored.
-	Path *string `json:"path,omitempty"`
+	Path *string `json:"path"`
 }
 
 // One attempt at a turn, as the stream TURNS has it.
@@ -159,9 +158,9 @@ type Attempt struct {
 	// The ids of its mail.
 	EventIds []string `json:"eventIds"`
 	// The conversation that it belongs to.
-	Conversation *string `json:"conversation,omitempty"`
+	Conversation *string `json:"conversation"`
 	// Who wrote its first mail.
-	Sender *string `json:"sender,omitempty"`
+	Sender *string `json:"sender"`
 	// Which attempt it is, from 1. One that a cap or a rate limit cut short shares its number with the next.
 	Number int `json:"number"`
 	// The epoch of the tenure that made it.
@@ -173,13 +172,13 @@ type Attempt struct {
 	// How many steps it has made.
 	StepCount int `json:"stepCount"`
 	// How it ended, such as completed, suspended or failed; null while it runs, and if its node died.
-	Outcome *string `json:"outcome,omitempty"`
+	Outcome *string `json:"outcome"`
 	// How long it took; null if outcome is.
-	Took *time.Duration `json:"took,omitempty"`
+	Took *Elapsed `json:"took"`
 	// Why it did not complete. Lists have about 1 KiB of that.
-	Error *string `json:"error,omitempty"`
+	Error *string `json:"error"`
 	// What it used; null if nothing was reported.
-	Usage *StepUsage `json:"usage,omitempty"`
+	Usage *StepUsage `json:"usage"`
 }
 
 // A page of attempts. It may be short or empty although the list goes on.
@@ -189,7 +188,7 @@ type AttemptConnection struct {
 	// Whether the list goes on.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// When the record of turns begins, if since or until is earlier; otherwise null. Older records may have expired.
-	RecordsBegin *time.Time `json:"recordsBegin,omitempty"`
+	RecordsBegin *time.Time `json:"recordsBegin"`
 }
 
 // An attempt in a list.
@@ -209,9 +208,9 @@ type AttemptRecord struct {
 	// How many steps before the last one were lost, or have expired.
 	MissingSteps int `json:"missingSteps"`
 	// The id of its OpenTelemetry trace. Null if it was not traced or not sampled, and below feature level 5.
-	TraceID *string `json:"traceId,omitempty"`
+	TraceID *string `json:"traceId"`
 	// The version that its program or service reported. Null if there was none, and below feature level 5.
-	Version *string `json:"version,omitempty"`
+	Version *string `json:"version"`
 }
 
 // Attempts on one mail that ended in the same way.
@@ -223,9 +222,9 @@ type AttemptsEnded struct {
 	// How many.
 	Count int `json:"count"`
 	// Why. Of a long text the beginning and the end.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 	// When the last of them was recorded; null if it could not be.
-	At *time.Time `json:"at,omitempty"`
+	At *time.Time `json:"at"`
 }
 
 // A backup that was delivered.
@@ -245,25 +244,25 @@ type Call struct {
 	// The tool. Those of a server begin with its name and two underscores.
 	Tool string `json:"tool"`
 	// The recipient of a send or an ask; null for other tools, and when it is not kept.
-	To *string `json:"to,omitempty"`
+	To *string `json:"to"`
 	// What became of it.
 	Outcome CallOutcome `json:"outcome"`
 	// Why it failed or was refused; null for others, and when it is not kept.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 	// What the tool was called with; null when it was too long, and when it is not kept.
-	Arguments JSON `json:"arguments,omitempty"`
+	Arguments JSON `json:"arguments"`
 	// What the tool returned; null when it returned nothing, when that was too long, and when it is not kept.
-	Result JSON `json:"result,omitempty"`
+	Result JSON `json:"result"`
 	// When the agent wanted it.
-	Began *time.Time `json:"began,omitempty"`
+	Began *time.Time `json:"began"`
 	// When it was over; null when that is not known.
-	Ended *time.Time `json:"ended,omitempty"`
+	Ended *time.Time `json:"ended"`
 	// Fencing token of the tenure that made it: the seat's tenure with this epoch names the node.
 	Epoch Epoch `json:"epoch"`
 	// Ids of the mail that it was made for.
 	EventIds []string `json:"eventIds"`
 	// The node on which its effects stay; null when they are elsewhere, and when it is not kept.
-	Node *string `json:"node,omitempty"`
+	Node *string `json:"node"`
 }
 
 // What a seat's rules would do with a call.
@@ -271,9 +270,9 @@ type CallCheck struct {
 	// What would become of it.
 	Verdict CallVerdict `json:"verdict"`
 	// What decides that: a rule, bind or approve.
-	Rule *string `json:"rule,omitempty"`
+	Rule *string `json:"rule"`
 	// Why; for a rule, what the agent would be told.
-	Reason *string `json:"reason,omitempty"`
+	Reason *string `json:"reason"`
 	// The arguments as the tool would get them, with the bound ones, as JSON text.
 	ArgumentsText string `json:"argumentsText"`
 	// The totals for which it would count, in the order of their rules.
@@ -291,7 +290,7 @@ type CallConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // A call in a list.
@@ -305,7 +304,7 @@ type CallEdge struct {
 // A total of a seat's rules, in its present period.
 type CheckedTotal struct {
 	// Its sum so far; null if that is not known.
-	Counted *float64 `json:"counted,omitempty"`
+	Counted *float64 `json:"counted"`
 	// What the call would add.
 	Adds float64 `json:"adds"`
 	// The lowest limit that rules set for it.
@@ -327,11 +326,11 @@ type CompanyRevision struct {
 	// Its place in the fleet log.
 	Position Position `json:"position"`
 	// When the broker stored it.
-	AppliedAt *time.Time `json:"appliedAt,omitempty"`
+	AppliedAt *time.Time `json:"appliedAt"`
 	// Who applied it; null when a node brought it along at its start.
-	Actor *string `json:"actor,omitempty"`
+	Actor *string `json:"actor"`
 	// Why; null when no reason was given.
-	Reason *string `json:"reason,omitempty"`
+	Reason *string `json:"reason"`
 	// The document as it was applied. Read from the log.
 	Document string `json:"document"`
 }
@@ -345,7 +344,7 @@ type CompanyRevisionConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list; null where counting it would mean reading it.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // A revision in a list.
@@ -363,9 +362,9 @@ type CompletedTurn struct {
 	// Its completion.
 	Completion *Completion `json:"completion"`
 	// The conversation that it belongs to.
-	Conversation *string `json:"conversation,omitempty"`
+	Conversation *string `json:"conversation"`
 	// Id of the mail that continues the work after a job or a question; null if the work has ended.
-	Next *string `json:"next,omitempty"`
+	Next *string `json:"next"`
 }
 
 // The ledger's record that the work behind an event is done.
@@ -373,13 +372,13 @@ type Completion struct {
 	// The seat that did the work.
 	Handle string `json:"handle"`
 	// What the turn was about, the same for every run of it; null when the record has none.
-	WorkKey *string `json:"workKey,omitempty"`
+	WorkKey *string `json:"workKey"`
 	// Ids of all events that the turn was about.
 	EventIds []string `json:"eventIds"`
 	// Fencing token of the tenure that it was done under.
-	Epoch *Epoch `json:"epoch,omitempty"`
+	Epoch *Epoch `json:"epoch"`
 	// The node that did it.
-	Node *string `json:"node,omitempty"`
+	Node *string `json:"node"`
 	// When the broker stored the record.
 	At time.Time `json:"at"`
 	// done; stopped, by a person or an erasure; or failed: the turn broke after it had acted, or its reply could not be kept. It is not run again.
@@ -387,13 +386,13 @@ type Completion struct {
 	// The event came again and was settled by this record, without a turn.
 	Skipped bool `json:"skipped"`
 	// How many turns were started on it, the recorded one included.
-	Attempts *int `json:"attempts,omitempty"`
+	Attempts *int `json:"attempts"`
 	// What the turn answered; null when it answered nothing, or more than views keep.
-	Reply JSON `json:"reply,omitempty"`
+	Reply JSON `json:"reply"`
 	// Length of the answer in bytes; above zero beside a null reply when views do not keep it.
-	ReplyBytes *int `json:"replyBytes,omitempty"`
+	ReplyBytes *int `json:"replyBytes"`
 	// Why the turn failed.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 	// Its customer was erased, so it has no reply, why, sender or conversation.
 	Erased bool `json:"erased"`
 }
@@ -407,9 +406,9 @@ type Conversation struct {
 	// Who wrote in it.
 	People []string `json:"people"`
 	// When the first of these turns began.
-	Began *time.Time `json:"began,omitempty"`
+	Began *time.Time `json:"began"`
 	// When the newest of them ended.
-	Ended *time.Time `json:"ended,omitempty"`
+	Ended *time.Time `json:"ended"`
 	// What the mail of the newest one said.
 	Asked string `json:"asked"`
 }
@@ -423,7 +422,7 @@ type ConversationConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // A conversation in a list.
@@ -441,9 +440,9 @@ type ConversationMessage struct {
 	// What kind of author it has.
 	Author MessageAuthor `json:"author"`
 	// The sender, the seat or the person; null when that is not known.
-	From *string `json:"from,omitempty"`
+	From *string `json:"from"`
 	// The name that the sender gave.
-	FromName *string `json:"fromName,omitempty"`
+	FromName *string `json:"fromName"`
 	// When it was written.
 	At time.Time `json:"at"`
 	// What it says. Mail without a text gives its JSON.
@@ -451,13 +450,13 @@ type ConversationMessage struct {
 	// Its files.
 	Attachments []*Attachment `json:"attachments"`
 	// Whether the customer got it; null for mail to the seat.
-	Delivery *Delivery `json:"delivery,omitempty"`
+	Delivery *Delivery `json:"delivery"`
 	// Why it was not delivered or answered, or why its text is missing.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 	// It is mail that is kept for a person, who has not answered it yet.
 	WaitsForPerson bool `json:"waitsForPerson"`
 	// The mail that it is, or that it answers; for a person's reply, its own id.
-	EventID *string `json:"eventId,omitempty"`
+	EventID *string `json:"eventId"`
 }
 
 // A conversation of a seat. Mail that has no conversation counts as one of its own.
@@ -465,13 +464,13 @@ type ConversationStatus struct {
 	// The seat.
 	Handle string `json:"handle"`
 	// Its key, as mail carries it; null for mail that has none.
-	Conversation *string `json:"conversation,omitempty"`
+	Conversation *string `json:"conversation"`
 	// The id of that mail; null if there is a key.
-	EventID *string `json:"eventId,omitempty"`
+	EventID *string `json:"eventId"`
 	// Whom the seat talks to: a sender, a seat, or the name of an API token. Null when that is not known.
-	Customer *string `json:"customer,omitempty"`
+	Customer *string `json:"customer"`
 	// The name that the sender gave; nothing has verified it.
-	CustomerName *string `json:"customerName,omitempty"`
+	CustomerName *string `json:"customerName"`
 	// web, email, slack, repository, webhook, schedule, seat or api. More may be added.
 	Channel string `json:"channel"`
 	// How far it is.
@@ -483,35 +482,35 @@ type ConversationStatus struct {
 	// The beginning of what was said last.
 	Summary string `json:"summary"`
 	// Position of its newest completed turn; null when no completion is kept.
-	LastTurn *Position `json:"lastTurn,omitempty"`
+	LastTurn *Position `json:"lastTurn"`
 	// The job by which a person has it, or else its newest job that has not ended.
-	Job *string `json:"job,omitempty"`
+	Job *string `json:"job"`
 	// Its waiting and parked mail, oldest first.
 	Unanswered []*Message `json:"unanswered"`
 	// False if not all waiting and parked mail was read, so that state and unanswered may lack some. A request reads 1,000 waiting and 200 parked messages, and a replay has no waiting mail.
 	OpenKnown bool `json:"openKnown"`
 	// The beginning of the customer's newest message; null when that is not kept.
-	Question *string `json:"question,omitempty"`
+	Question *string `json:"question"`
 	// What became of its last reply, if its state is DONE: that state says nothing of delivery. An agent's answer to mail without a reply address does not count. Null in other states, and if its newest three turns have no reply; in the web chat, e-mail and Slack it is then UNKNOWN if there are older turns. In any channel it is UNKNOWN once its completions have expired.
-	Delivery *Delivery `json:"delivery,omitempty"`
+	Delivery *Delivery `json:"delivery"`
 	// Null unless a person has it. Then its state is WAITING.
-	Taking *Taking `json:"taking,omitempty"`
+	Taking *Taking `json:"taking"`
 	// The flags on its replies, oldest first; null if they are not known.
-	Flags []*Flag `json:"flags,omitempty"`
+	Flags []*Flag `json:"flags"`
 	// Whether the caller may use replyToConversation here.
 	MayReply bool `json:"mayReply"`
 	// The http or https address of its issue; null unless its key names one in the role's repository, by the current revision.
-	IssueURL *string `json:"issueUrl,omitempty"`
+	IssueURL *string `json:"issueUrl"`
 	// The http or https address of that issue's pull request; null unless its open job, or one of its 20 newest turns of the last seven days, names one.
-	PullRequestURL *string `json:"pullRequestUrl,omitempty"`
+	PullRequestURL *string `json:"pullRequestUrl"`
 	// The title of its issue; null if that is not kept.
-	IssueTitle *string `json:"issueTitle,omitempty"`
+	IssueTitle *string `json:"issueTitle"`
 	// Up to 16 KiB of the question that a run has asked on its issue, until newer mail comes, the issue or its pull request is closed, or the label is gone. Its state is then WAITING.
-	Asked *string `json:"asked,omitempty"`
+	Asked *string `json:"asked"`
 	// Its newest sandbox job, which may have ended; null if none is known.
-	LastRun *string `json:"lastRun,omitempty"`
+	LastRun *string `json:"lastRun"`
 	// What its sandbox jobs have used; null if it has none, or that is not known.
-	Usage *JobUsage `json:"usage,omitempty"`
+	Usage *JobUsage `json:"usage"`
 	// What was said in it, oldest first: mail, the agent's and people's replies, and the fixed notices that the customer got.
 	Messages []*ConversationMessage `json:"messages"`
 	// Its completed turns, newest first. Those older than seven days come from the record of turns. A page may be short or empty although the list goes on. It needs the role read.
@@ -549,9 +548,9 @@ type Day struct {
 	// Conversations in which a turn was completed.
 	Conversations int `json:"conversations"`
 	// Conversations that an agent or a visitor passed to a person. A visitor's request counts for as long as its job is kept. Null if the record of turns does not reach back to this day.
-	Escalations *int `json:"escalations,omitempty"`
+	Escalations *int `json:"escalations"`
 	// Calls as in ConversationStatus.callFailed. Null if the record of turns does not reach back to this day.
-	FailedCalls *int `json:"failedCalls,omitempty"`
+	FailedCalls *int `json:"failedCalls"`
 	// Replies that visitors marked as bad.
 	BadMarks int `json:"badMarks"`
 	// Pull requests that runs opened for a new branch, from feature level 6.
@@ -563,9 +562,9 @@ type Day struct {
 // A change that is tried and not applied.
 type Draft struct {
 	// A whole company document, YAML or JSON, of at most about 200 KiB.
-	Company *string `json:"company,omitempty"`
+	Company *string `json:"company"`
 	// Another prompt for the seat; all else is as in force.
-	Prompt *string `json:"prompt,omitempty"`
+	Prompt *string `json:"prompt"`
 }
 
 // What an act would do that would not be refused.
@@ -581,7 +580,7 @@ type EditablePrompt struct {
 	// The seat.
 	Handle string `json:"handle"`
 	// Its title in the company.
-	Title *string `json:"title,omitempty"`
+	Title *string `json:"title"`
 	// The prompt in force.
 	Prompt string `json:"prompt"`
 }
@@ -603,19 +602,19 @@ type Episode struct {
 	// done, failed or stopped.
 	Outcome string `json:"outcome"`
 	// Why it failed; null when it did not.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 	// Key of its conversation; null for none.
-	Conversation *string `json:"conversation,omitempty"`
+	Conversation *string `json:"conversation"`
 	// When it began.
-	Began *time.Time `json:"began,omitempty"`
+	Began *time.Time `json:"began"`
 	// When it ended.
-	Ended *time.Time `json:"ended,omitempty"`
+	Ended *time.Time `json:"ended"`
 	// Ids of the mail that it was about.
 	EventIds []string `json:"eventIds"`
 	// Rows that the agent was shown when the turn began.
 	Shown []string `json:"shown"`
 	// How far the seat's memory was known when the turn began: pass it as memory(at:) to see what the agent could know.
-	Knew *Position `json:"knew,omitempty"`
+	Knew *Position `json:"knew"`
 	// How many turns it stands for: more than 1 for a summary.
 	Turns int `json:"turns"`
 }
@@ -710,13 +709,13 @@ type Estate struct {
 	// Rises with each reanchor; 0 until a data node has run.
 	Generation int `json:"generation"`
 	// Tasks, pages and files.
-	Records *int64 `json:"records,omitempty"`
+	Records *int64 `json:"records"`
 	// History and current files, as counted against estate.max_size.
-	Bytes *int64 `json:"bytes,omitempty"`
+	Bytes *int64 `json:"bytes"`
 	// Tasks and pages without a vector of their current text.
-	Unembedded *int64 `json:"unembedded,omitempty"`
+	Unembedded *int64 `json:"unembedded"`
 	// Files whose bytes were missing at the collector's last pass.
-	ObjectsMissing *int64 `json:"objectsMissing,omitempty"`
+	ObjectsMissing *int64 `json:"objectsMissing"`
 	// Data nodes that are live or registered, by id.
 	Nodes []*EstateCopy `json:"nodes"`
 }
@@ -728,11 +727,11 @@ type EstateCopy struct {
 	// UNKNOWN if the node does not answer.
 	State CopyState `json:"state"`
 	// Why it is wrong: stopped, evicted, below_floor, wrong_stream, stalled or undecodable.
-	Reason *string `json:"reason,omitempty"`
+	Reason *string `json:"reason"`
 	// How far it has read ESTATE.
-	Position *Position `json:"position,omitempty"`
+	Position *Position `json:"position"`
 	// Events that it lacks, if that is known.
-	Lag *int64 `json:"lag,omitempty"`
+	Lag *int64 `json:"lag"`
 }
 
 // One event of the fleet log. docs/reference/events.md lists the types.
@@ -746,23 +745,23 @@ type Event struct {
 	// The subject that it is stored under.
 	Subject string `json:"subject"`
 	// The seat that it is about; null when it is about none.
-	Handle *string `json:"handle,omitempty"`
+	Handle *string `json:"handle"`
 	// When the broker stored it.
 	At time.Time `json:"at"`
 	// The incarnation that wrote it.
-	Source *string `json:"source,omitempty"`
+	Source *string `json:"source"`
 	// Fencing token of the tenure that it rests on.
-	Epoch *Epoch `json:"epoch,omitempty"`
+	Epoch *Epoch `json:"epoch"`
 	// What it belongs to.
-	Correlation *string `json:"correlation,omitempty"`
+	Correlation *string `json:"correlation"`
 	// Id of the event that caused it.
-	Causation *string `json:"causation,omitempty"`
+	Causation *string `json:"causation"`
 	// Who asked for it; only operators' acts have one.
-	Actor *string `json:"actor,omitempty"`
+	Actor *string `json:"actor"`
 	// Why; only operators' acts have one.
-	Reason *string `json:"reason,omitempty"`
+	Reason *string `json:"reason"`
 	// What it says; null when that takes more than 16 KiB.
-	Data JSON `json:"data,omitempty"`
+	Data JSON `json:"data"`
 }
 
 // A page of events.
@@ -774,7 +773,7 @@ type EventConnection struct {
 	// Where the page stands in the list.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// How many there are, when this page has all of them; else null.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // An event with its place.
@@ -788,15 +787,15 @@ type EventEdge struct {
 // Narrows events. What is left out narrows nothing.
 type EventFilter struct {
 	// Only events about this seat.
-	Handle *string `json:"handle,omitempty"`
+	Handle *string `json:"handle"`
 	// Only events that this node wrote, and those about its presence.
-	Node *string `json:"node,omitempty"`
+	Node *string `json:"node"`
 	// Only events of these types, such as seat-claimed.
-	Types []string `json:"types,omitempty"`
+	Types []string `json:"types"`
 	// Only events after that moment. Not for subscriptions, which begin after a cursor.
-	From *PointInTime `json:"from,omitempty"`
+	From *PointInTime `json:"from"`
 	// Only events up to that moment. Not for subscriptions.
-	To *PointInTime `json:"to,omitempty"`
+	To *PointInTime `json:"to"`
 }
 
 // What a company uses.
@@ -826,9 +825,9 @@ type Flag struct {
 	// Whether this is a visitor's good or bad rating, or an operator's note.
 	Kind FlagKind `json:"kind"`
 	// The operator's note; null for a visitor's rating.
-	Note *string `json:"note,omitempty"`
+	Note *string `json:"note"`
 	// The operator; null for a visitor's rating.
-	By *string `json:"by,omitempty"`
+	By *string `json:"by"`
 	// When it was set.
 	At time.Time `json:"at"`
 }
@@ -836,9 +835,9 @@ type Flag struct {
 // What is left of a row that was forgotten.
 type Forgotten struct {
 	// The person who had it forgotten; null when the agent did, which can learn it again.
-	By *string `json:"by,omitempty"`
+	By *string `json:"by"`
 	// Why it was forgotten.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 }
 
 func (Forgotten) IsMemoryContent() {}
@@ -850,9 +849,9 @@ type Holding struct {
 	// The same in a sentence, for people.
 	Why string `json:"why"`
 	// The tenure that had begun and not ended; null if there was none, or a restore lost that time.
-	Tenure *Tenure `json:"tenure,omitempty"`
+	Tenure *Tenure `json:"tenure"`
 	// The restore that lost that time; null if none did.
-	Restore *Restore `json:"restore,omitempty"`
+	Restore *Restore `json:"restore"`
 }
 
 // A job that has a slot.
@@ -882,47 +881,47 @@ type Job struct {
 	// Its state.
 	State JobState `json:"state"`
 	// The result with which the agent resumes.
-	Outcome *JobOutcome `json:"outcome,omitempty"`
+	Outcome *JobOutcome `json:"outcome"`
 	// How it ended.
-	End *JobEnd `json:"end,omitempty"`
+	End *JobEnd `json:"end"`
 	// Why it is queued, failed, is stuck, or was denied or cancelled. For a run, also what became of its changes to the repository.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 	// The person who decides, by the current revision; null for any operator.
-	To *string `json:"to,omitempty"`
+	To *string `json:"to"`
 	// Who decided.
-	By *string `json:"by,omitempty"`
+	By *string `json:"by"`
 	// What the sandbox's command reads on stdin.
-	Brief *string `json:"brief,omitempty"`
+	Brief *string `json:"brief"`
 	// Its latest question.
-	Question *string `json:"question,omitempty"`
+	Question *string `json:"question"`
 	// The answer to that question.
-	Answer *string `json:"answer,omitempty"`
+	Answer *string `json:"answer"`
 	// The tool that needs approval.
-	Tool *string `json:"tool,omitempty"`
+	Tool *string `json:"tool"`
 	// The arguments with which that tool is called.
-	Arguments JSON `json:"arguments,omitempty"`
+	Arguments JSON `json:"arguments"`
 	// The same as JSON text, for clients whose parser would round long numbers or drop repeated keys.
-	ArgumentsText *string `json:"argumentsText,omitempty"`
+	ArgumentsText *string `json:"argumentsText"`
 	// The arguments that the agent asked for, as JSON text, if the approver has changed them.
-	RequestedArgumentsText *string `json:"requestedArgumentsText,omitempty"`
+	RequestedArgumentsText *string `json:"requestedArgumentsText"`
 	// The call in the words of the role's approval_titles, by the current revision: one line of plain text. The values in it may be a stranger's.
-	Title *string `json:"title,omitempty"`
+	Title *string `json:"title"`
 	// The rule that asked for the approval; null if approve did.
-	Rule *string `json:"rule,omitempty"`
+	Rule *string `json:"rule"`
 	// Who asked for the work; null if that is nobody, or was not recorded.
-	Requester *Requester `json:"requester,omitempty"`
+	Requester *Requester `json:"requester"`
 	// The last 64 KiB of the command's stdout, or the approved call's value as JSON text.
-	Result *string `json:"result,omitempty"`
+	Result *string `json:"result"`
 	// The command's exit code.
-	ExitCode *int `json:"exitCode,omitempty"`
+	ExitCode *int `json:"exitCode"`
 	// The reply of the resumed turn.
-	Reply JSON `json:"reply,omitempty"`
+	Reply JSON `json:"reply"`
 	// The job on which the resumed turn suspended.
-	Next *string `json:"next,omitempty"`
+	Next *string `json:"next"`
 	// Number of the command's latest launch, from 1.
-	Launch *int `json:"launch,omitempty"`
+	Launch *int `json:"launch"`
 	// The node that hosts its local sandbox; null while it is queued.
-	Node *string `json:"node,omitempty"`
+	Node *string `json:"node"`
 	// The process that changed it last.
 	Owner string `json:"owner"`
 	// The tenure that changed it last.
@@ -930,61 +929,61 @@ type Job struct {
 	// The conversation in which the agent resumes, and in which mail can answer.
 	Conversation string `json:"conversation"`
 	// The chain of the turn that suspended.
-	Chain *string `json:"chain,omitempty"`
+	Chain *string `json:"chain"`
 	// The mail whose turn suspended.
 	EventIds []string `json:"eventIds"`
 	// When the turn suspended.
 	Created time.Time `json:"created"`
 	// When it ended.
-	Ended *time.Time `json:"ended,omitempty"`
+	Ended *time.Time `json:"ended"`
 	// What whoever decides should know, as of this request. Empty unless the job is WAITING, or its approved call is not made yet.
-	Marks []*JobMark `json:"marks,omitempty"`
+	Marks []*JobMark `json:"marks"`
 	// What led to it. Null unless the job is WAITING, or its approved call is not made yet.
-	Background *JobBackground `json:"background,omitempty"`
+	Background *JobBackground `json:"background"`
 	// Whether the caller may answer, approve or deny it, if it waits for that.
 	MayDecide bool `json:"mayDecide"`
 	// When a person approved or denied its call; null if nobody has, or the time was not recorded, as below feature level 5.
-	DecidedAt *time.Time `json:"decidedAt,omitempty"`
+	DecidedAt *time.Time `json:"decidedAt"`
 	// Whether its command waits to be launched. Its state is then RUNNING, and why has the reason.
 	Queued bool `json:"queued"`
 	// Whether its sandbox needs a node's slot, because its role has sandbox.placement.
 	Placed bool `json:"placed"`
 	// The http or https address of the issue that its conversation names; null without a repository.
-	IssueURL *string `json:"issueUrl,omitempty"`
+	IssueURL *string `json:"issueUrl"`
 	// The http or https address of the pull request; null until the job has opened or found it.
-	PullRequestURL *string `json:"pullRequestUrl,omitempty"`
+	PullRequestURL *string `json:"pullRequestUrl"`
 	// Null unless its latest launch works on an issue's branch.
-	Push *JobPush `json:"push,omitempty"`
+	Push *JobPush `json:"push"`
 	// The title of its issue; null if that is not kept.
-	IssueTitle *string `json:"issueTitle,omitempty"`
+	IssueTitle *string `json:"issueTitle"`
 	// What all its launches have used, lost ones too; null if that is not known.
-	Usage *JobUsage `json:"usage,omitempty"`
+	Usage *JobUsage `json:"usage"`
 	// How long all its launches have run, a lost one until that was noticed; null before the first, and if that was not recorded, as below feature level 6.
-	Ran *time.Duration `json:"ran,omitempty"`
+	Ran *time.Duration `json:"ran"`
 	// How many of its launches were lost, reached a cap or could not be pushed, and were retried.
 	Retries int `json:"retries"`
 	// Null unless sandbox.checkpoint applies to it.
-	Checkpoint *JobCheckpoint `json:"checkpoint,omitempty"`
+	Checkpoint *JobCheckpoint `json:"checkpoint"`
 }
 
 // What led to a job. Its texts are as strangers, agents and tools wrote them.
 type JobBackground struct {
 	// Who wrote the mail that began the work.
-	Sender *string `json:"sender,omitempty"`
+	Sender *string `json:"sender"`
 	// The name that this sender gave.
-	SenderName *string `json:"senderName,omitempty"`
+	SenderName *string `json:"senderName"`
 	// The text of that mail, up to 16 KiB.
-	Message *string `json:"message,omitempty"`
+	Message *string `json:"message"`
 	// What the agent said as it suspended, up to 16 KiB.
-	Reason *string `json:"reason,omitempty"`
+	Reason *string `json:"reason"`
 	// The agent's last 20 calls since that mail, oldest first, from the record of up to five turns. Null if they are not recorded, or not yet.
-	Lookups []*JobLookup `json:"lookups,omitempty"`
+	Lookups []*JobLookup `json:"lookups"`
 	// How many calls before those were left out.
 	EarlierLookups int `json:"earlierLookups"`
 	// The totals of the seat's rules that the call would count for, as of this request. Null if they are not known, or the job is no approval.
-	Totals []*JobTotal `json:"totals,omitempty"`
+	Totals []*JobTotal `json:"totals"`
 	// The conversation's last 10 calls of the same tool that are on record or in the seat's memory, oldest first, without refused ones and those of another memory scope. If there are more, failed ones are left out first. Null if they are not known, or the job is no approval.
-	EarlierCalls []*JobEarlierCall `json:"earlierCalls,omitempty"`
+	EarlierCalls []*JobEarlierCall `json:"earlierCalls"`
 	// There may be more calls: ones beyond the limit, or ones without a record that the seat's holder could not list.
 	MoreEarlierCalls bool `json:"moreEarlierCalls"`
 }
@@ -992,11 +991,11 @@ type JobBackground struct {
 // What is saved of a job's work, for the case that its machine is lost.
 type JobCheckpoint struct {
 	// When the stored checkpoint was made; null if there is none.
-	SavedAt *time.Time `json:"savedAt,omitempty"`
+	SavedAt *time.Time `json:"savedAt"`
 	// Why newer work is not saved, or why the latest launch started afresh.
-	Skipped *string `json:"skipped,omitempty"`
+	Skipped *string `json:"skipped"`
 	// When the checkpoint was made from which the latest launch continued; null if it did not.
-	ContinuedFrom *time.Time `json:"continuedFrom,omitempty"`
+	ContinuedFrom *time.Time `json:"continuedFrom"`
 }
 
 // A page of jobs.
@@ -1006,7 +1005,7 @@ type JobConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // A call of the tool that an approval is about, from the same conversation.
@@ -1014,7 +1013,7 @@ type JobEarlierCall struct {
 	// When it began.
 	At time.Time `json:"at"`
 	// Its arguments as JSON text, shortened to 2,000 bytes. Null if they are withheld, as in JobLookup, if the call has no record, or if they may be another customer's.
-	Arguments *string `json:"arguments,omitempty"`
+	Arguments *string `json:"arguments"`
 	// made, failed, running or unknown.
 	Outcome string `json:"outcome"`
 }
@@ -1032,9 +1031,9 @@ type JobLookup struct {
 	// The tool.
 	Tool string `json:"tool"`
 	// Its arguments, as JSON text.
-	Arguments *string `json:"arguments,omitempty"`
+	Arguments *string `json:"arguments"`
 	// What it returned, or why it failed.
-	Result *string `json:"result,omitempty"`
+	Result *string `json:"result"`
 	// The call failed or was refused.
 	Failed bool `json:"failed"`
 	// The arguments or the result were shortened.
@@ -1048,7 +1047,7 @@ type JobMark struct {
 	// What it is about.
 	Kind JobMarkKind `json:"kind"`
 	// The other job, if there is one.
-	Job *string `json:"job,omitempty"`
+	Job *string `json:"job"`
 	// The same as a sentence.
 	Text string `json:"text"`
 }
@@ -1060,7 +1059,7 @@ type JobPush struct {
 	// The commit that the launch checked out.
 	StartCommit string `json:"startCommit"`
 	// The commit to push; null until the seat's holder has checked and recorded it.
-	Commit *string `json:"commit,omitempty"`
+	Commit *string `json:"commit"`
 	// Whether the command has succeeded, and its work is being published. The job's state is then RUNNING.
 	Publishing bool `json:"publishing"`
 	// Whether the push of commit is confirmed.
@@ -1078,13 +1077,13 @@ type JobSteps struct {
 	// Whether the job's launches have ended, so that no further steps are to be expected. It stays false while the job waits for an answer, or is stuck before a launch.
 	Ended bool `json:"ended"`
 	// Why no steps are recorded for this job, such as that its role has no sandbox.model_provider; null if they are.
-	Unrecorded *string `json:"unrecorded,omitempty"`
+	Unrecorded *string `json:"unrecorded"`
 }
 
 // How much of one limit of a rule's total is used.
 type JobTotal struct {
 	// The sum in the current period, without this call; null if it cannot be read.
-	Used *float64 `json:"used,omitempty"`
+	Used *float64 `json:"used"`
 	// The rule's limit for that period.
 	Limit float64 `json:"limit"`
 	// The same for people, with the period and what the call adds.
@@ -1102,7 +1101,7 @@ type JobUsage struct {
 	// Output, reasoning included.
 	OutputTokens int64 `json:"outputTokens"`
 	// Estimated cost; null if some of the tokens have no price.
-	Usd *float64 `json:"usd,omitempty"`
+	Usd *float64 `json:"usd"`
 	// False if the figures may be too low or too high: a launch still runs, was lost, has reported nothing or has an estimate, or older jobs are no longer known.
 	Exact bool `json:"exact"`
 }
@@ -1112,13 +1111,13 @@ type KnownPerson struct {
 	// A handle of the company, or platform:id.
 	Person string `json:"person"`
 	// What they are called; null when that is not known.
-	KnownAs *string `json:"knownAs,omitempty"`
+	KnownAs *string `json:"knownAs"`
 	// What is known, the oldest fact first.
 	Facts []string `json:"facts"`
 	// In how many turns they wrote to the seat; null for the past.
-	TimesMet *int `json:"timesMet,omitempty"`
+	TimesMet *int `json:"timesMet"`
 	// When the last of those ended; null when there was none, and for the past.
-	LastMet *time.Time `json:"lastMet,omitempty"`
+	LastMet *time.Time `json:"lastMet"`
 }
 
 func (KnownPerson) IsMemoryContent() {}
@@ -1144,15 +1143,15 @@ type LastError struct {
 	// Whether there is one, and what becomes of its mail.
 	State LastErrorState `json:"state"`
 	// Why it failed. Of a long text the beginning and the end.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 	// When the seat's node recorded it, by that node's clock; null when it could not.
-	At *time.Time `json:"at,omitempty"`
+	At *time.Time `json:"at"`
 	// Which attempt on the mail it was.
-	Attempt *int `json:"attempt,omitempty"`
+	Attempt *int `json:"attempt"`
 	// When the seat tries the mail again, unless newer mail comes first. Null while a turn on it runs, and while the seat starts no turn.
-	NextAttempt *time.Time `json:"nextAttempt,omitempty"`
+	NextAttempt *time.Time `json:"nextAttempt"`
 	// The mail's place in the stream of mail.
-	MailSequence *Position `json:"mailSequence,omitempty"`
+	MailSequence *Position `json:"mailSequence"`
 }
 
 // A cap that is exhausted, or a mail loop that was stopped.
@@ -1172,7 +1171,7 @@ type MailboxConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// How many there are in all; null when that would take a second read.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // A mailbox in a list.
@@ -1186,7 +1185,7 @@ type MailboxEdge struct {
 // Which mailboxes to list.
 type MailboxFilter struct {
 	// Only those in this state.
-	State *MailboxState `json:"state,omitempty"`
+	State *MailboxState `json:"state"`
 }
 
 // Who answered for a seat's memory.
@@ -1208,7 +1207,7 @@ type MemoryConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // How many rows a seat's memory has.
@@ -1222,7 +1221,7 @@ type MemoryCounts struct {
 	// Skills.
 	Skills int `json:"skills"`
 	// When one of them changed last, by its writer's clock; null when there is none.
-	ChangedAt *time.Time `json:"changedAt,omitempty"`
+	ChangedAt *time.Time `json:"changedAt"`
 }
 
 // A row of memory in a list.
@@ -1244,7 +1243,7 @@ type MemoryOverviewConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list; null where counting it would mean reading it.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // A seat in an overview.
@@ -1264,21 +1263,21 @@ type MemoryRow struct {
 	// Its place in the stream of memories.
 	Position Position `json:"position"`
 	// The version that it replaced; null for the first.
-	Replaces *Position `json:"replaces,omitempty"`
+	Replaces *Position `json:"replaces"`
 	// When it was written, by its writer's clock; null when that is not kept.
-	At *time.Time `json:"at,omitempty"`
+	At *time.Time `json:"at"`
 	// Fencing token of the tenure that wrote it; null when that is not kept.
-	Epoch *Epoch `json:"epoch,omitempty"`
+	Epoch *Epoch `json:"epoch"`
 	// What wrote it.
 	Source MemorySource `json:"source"`
 	// Who wrote it or told it; null when that was the agent.
-	Who *string `json:"who,omitempty"`
+	Who *string `json:"who"`
 	// How far to believe it.
 	Trust MemoryTrust `json:"trust"`
 	// Whose turns may read it, such as sender:chat:ada; null when it was stored without a scope.
 	Scope *string `json:"scope,omitempty"`
 	// What the turn that wrote it was about; null when no turn did, or its trigger is not in the ledger.
-	WorkKey *string `json:"workKey,omitempty"`
+	WorkKey *string `json:"workKey"`
 	// Rows that it was made from.
 	From []string `json:"from"`
 	// All that it says; empty when it is forgotten.
@@ -1292,9 +1291,9 @@ type MemorySize struct {
 	// The seat.
 	Handle string `json:"handle"`
 	// The node that holds it; null when none does.
-	Holder *string `json:"holder,omitempty"`
+	Holder *string `json:"holder"`
 	// What the holder says; null when there is none, when it did not answer, and while it reads the memory.
-	Rows *MemoryCounts `json:"rows,omitempty"`
+	Rows *MemoryCounts `json:"rows"`
 }
 
 // One mail of a conversation.
@@ -1304,33 +1303,33 @@ type Message struct {
 	// Its type.
 	Type string `json:"type"`
 	// Who wrote it, as in Turn; null when that is not known.
-	From *string `json:"from,omitempty"`
+	From *string `json:"from"`
 	// The name that the sender gave.
-	FromName *string `json:"fromName,omitempty"`
+	FromName *string `json:"fromName"`
 	// When it was sent, or parked.
 	At time.Time `json:"at"`
 	// What it says.
-	Data JSON `json:"data,omitempty"`
+	Data JSON `json:"data"`
 	// Its files.
 	Attachments []*Attachment `json:"attachments"`
 	// WORKING, FAILED or QUEUED; DONE once a completed turn has read it.
 	State ConversationState `json:"state"`
 	// Why the last attempt on it failed, or why it was parked.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 	// Position of its record if it is parked, as replayParked takes it.
-	Parked *Position `json:"parked,omitempty"`
+	Parked *Position `json:"parked"`
 }
 
 // Whose words mail has: somebody with a place in the company, or somebody on another platform.
 type MessageSender struct {
 	// Handle of a place in the company; without platform and id.
-	Handle *string `json:"handle,omitempty"`
+	Handle *string `json:"handle"`
 	// Where somebody else writes from, such as mail or chat.
-	Platform *string `json:"platform,omitempty"`
+	Platform *string `json:"platform"`
 	// Who it is there.
-	ID *string `json:"id,omitempty"`
+	ID *string `json:"id"`
 	// What to call them.
-	Name *string `json:"name,omitempty"`
+	Name *string `json:"name"`
 }
 
 // One fact.
@@ -1338,7 +1337,7 @@ type Note struct {
 	// The fact.
 	Text string `json:"text"`
 	// When it expires; null for never.
-	Until *time.Time `json:"until,omitempty"`
+	Until *time.Time `json:"until"`
 	// Handles or names of those it is about.
 	About []string `json:"about"`
 }
@@ -1352,9 +1351,9 @@ type PageInfo struct {
 	// Whether this page was asked for after a cursor.
 	HasPreviousPage bool `json:"hasPreviousPage"`
 	// Cursor of the first edge; null when there is none.
-	StartCursor *string `json:"startCursor,omitempty"`
+	StartCursor *string `json:"startCursor"`
 	// Cursor of the last edge; null when there is none.
-	EndCursor *string `json:"endCursor,omitempty"`
+	EndCursor *string `json:"endCursor"`
 }
 
 // What one parked mail says.
@@ -1364,9 +1363,9 @@ type ParkedContent struct {
 	// Its headers, as the sender wrote them: each a list of values.
 	Headers JSON `json:"headers"`
 	// What it says; null when that is not JSON, or not kept.
-	Data JSON `json:"data,omitempty"`
+	Data JSON `json:"data"`
 	// What it says in base64, when that is not JSON.
-	Raw *string `json:"raw,omitempty"`
+	Raw *string `json:"raw"`
 }
 
 // What an operator made of parked mail.
@@ -1382,7 +1381,7 @@ type ParkedDecision struct {
 	// The decision's place in the fleet log.
 	Position Position `json:"position"`
 	// The place that the mail has in the stream of mail again; null when it has none.
-	MailSequence *Position `json:"mailSequence,omitempty"`
+	MailSequence *Position `json:"mailSequence"`
 }
 
 // Parked mail.
@@ -1392,13 +1391,13 @@ type ParkedMail struct {
 	// The seat.
 	Handle string `json:"handle"`
 	// Event id; null when it could not be read.
-	ID *string `json:"id,omitempty"`
+	ID *string `json:"id"`
 	// Its type; null when it has none.
-	Type *string `json:"type,omitempty"`
+	Type *string `json:"type"`
 	// Conversation that it belongs to.
-	Conversation *string `json:"conversation,omitempty"`
+	Conversation *string `json:"conversation"`
 	// Its chain.
-	Chain *string `json:"chain,omitempty"`
+	Chain *string `json:"chain"`
 	// The place that it had in the stream of mail.
 	MailSequence Position `json:"mailSequence"`
 	// When it was parked.
@@ -1414,7 +1413,7 @@ type ParkedMail struct {
 	// It was lost, or too large to be kept whole, so it cannot be replayed.
 	Clipped bool `json:"clipped"`
 	// What an operator did with it; null until then.
-	Decided *ParkedDecision `json:"decided,omitempty"`
+	Decided *ParkedDecision `json:"decided"`
 }
 
 // One page of parked mail.
@@ -1426,7 +1425,7 @@ type ParkedMailConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list; null where counting it would mean reading it.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // Parked mail in a list.
@@ -1444,9 +1443,9 @@ type PathConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list, if this page holds all of it.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 	// Events that the answering copy lacks; null if the log's leader does not answer.
-	Lag *int64 `json:"lag,omitempty"`
+	Lag *int64 `json:"lag"`
 }
 
 // A path in a list.
@@ -1464,7 +1463,7 @@ type Pause struct {
 	// Why.
 	Reason string `json:"reason"`
 	// When the broker stored it.
-	Since *time.Time `json:"since,omitempty"`
+	Since *time.Time `json:"since"`
 	// The turn in flight was stopped too.
 	StopTurn bool `json:"stopTurn"`
 }
@@ -1494,7 +1493,7 @@ type PlacementExplanation struct {
 	// unknown, removed, unproven, unplaceable, free, waiting, misplaced, leaving, surplus or placed.
 	Verdict string `json:"verdict"`
 	// The node that holds it, by the log; null when it has no holder.
-	Holder *string `json:"holder,omitempty"`
+	Holder *string `json:"holder"`
 	// The seats that are placed as it is.
 	Group string `json:"group"`
 	// Nodes that may take it now.
@@ -1510,19 +1509,19 @@ type PlannedTurn struct {
 	// The id of its mail; of the first, if it had several.
 	EventID string `json:"eventId"`
 	// Its conversation.
-	Conversation *string `json:"conversation,omitempty"`
+	Conversation *string `json:"conversation"`
 	// When it ran.
 	At time.Time `json:"at"`
 	// Why it cannot be rehearsed, such as an erased record; null if it can.
-	Skipped *string `json:"skipped,omitempty"`
+	Skipped *string `json:"skipped"`
 }
 
 // Exactly one of the two.
 type PointInTime struct {
 	// Right after the last event stamped at or before it, by the store's clock.
-	Time *time.Time `json:"time,omitempty"`
+	Time *time.Time `json:"time"`
 	// Right after the event at that position: of the fleet log, unless the argument names another stream.
-	Position *Position `json:"position,omitempty"`
+	Position *Position `json:"position"`
 }
 
 // Something that a running turn has said or done, or its end.
@@ -1530,13 +1529,13 @@ type Preview struct {
 	// Which of the other fields is set; none for RESET.
 	Kind PreviewKind `json:"kind"`
 	// For TEXT, the piece. It has no reasoning, and no secret of the role.
-	Text *string `json:"text,omitempty"`
+	Text *string `json:"text"`
 	// For STEP, the tool's name.
-	Tool *string `json:"tool,omitempty"`
+	Tool *string `json:"tool"`
 	// For WAITING: person, cap or queue.
-	WaitingFor *string `json:"waitingFor,omitempty"`
+	WaitingFor *string `json:"waitingFor"`
 	// For COMPLETION, the result.
-	Completion *Completion `json:"completion,omitempty"`
+	Completion *Completion `json:"completion"`
 }
 
 // One thing that is wrong with a document.
@@ -1544,13 +1543,13 @@ type Problem struct {
 	// Where in the document, such as roles[2].handle; empty for the whole of it.
 	Path string `json:"path"`
 	// Line, from 1; null where there is none.
-	Line *int `json:"line,omitempty"`
+	Line *int `json:"line"`
 	// Column, in characters, from 1; null where there is none.
-	Column *int `json:"column,omitempty"`
+	Column *int `json:"column"`
 	// What is wrong.
 	Message string `json:"message"`
 	// What to write instead.
-	Fix *string `json:"fix,omitempty"`
+	Fix *string `json:"fix"`
 }
 
 // What a search of a seat's memory found.
@@ -1586,11 +1585,11 @@ type RecordedCall struct {
 	// What became of it. A call that had to wait for approval is REFUSED, and is listed again when it is made.
 	Outcome CallOutcome `json:"outcome"`
 	// Why it failed or was refused.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 	// What the tool was called with. A string if it was cut.
-	Arguments JSON `json:"arguments,omitempty"`
+	Arguments JSON `json:"arguments"`
 	// What the tool returned. A string if it was cut.
-	Result JSON `json:"result,omitempty"`
+	Result JSON `json:"result"`
 	// When it began, by its node's clock.
 	Began time.Time `json:"began"`
 	// When it was over, by that clock.
@@ -1606,7 +1605,7 @@ type RecordedCall struct {
 	// A person had approved it.
 	Approved bool `json:"approved"`
 	// The decision that allowed the call; null if it needed none, or the record lacks it, as below feature level 5.
-	Approval *explain.Approval `json:"approval,omitempty"`
+	Approval *explain.Approval `json:"approval"`
 }
 
 // A page of recorded calls.
@@ -1616,7 +1615,7 @@ type RecordedCallConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// When the record of turns begins, if since or until is earlier; otherwise null. Older records may have expired.
-	RecordsBegin *time.Time `json:"recordsBegin,omitempty"`
+	RecordsBegin *time.Time `json:"recordsBegin"`
 }
 
 // A recorded call in its list.
@@ -1652,15 +1651,15 @@ type Rehearsal struct {
 	// How far it is.
 	State RehearsalState `json:"state"`
 	// Why it was skipped, stopped or left unfinished, or why it failed.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 	// What the turn's mail says.
-	Message *string `json:"message,omitempty"`
+	Message *string `json:"message"`
 	// What the turn did when it ran; null for rehearseMessage, and while the state is RUNNING or SKIPPED.
-	Before *RehearsedRun `json:"before,omitempty"`
+	Before *RehearsedRun `json:"before"`
 	// What it did under the draft; null while the state is RUNNING or SKIPPED.
-	After *RehearsedRun `json:"after,omitempty"`
+	After *RehearsedRun `json:"after"`
 	// Whether both runs made the same calls with the same arguments, and the rules treated them alike; null if they cannot be compared.
-	SameCalls *bool `json:"sameCalls,omitempty"`
+	SameCalls *bool `json:"sameCalls"`
 	// What could not be rebuilt as it was when the turn ran; empty if all could.
 	Approximate []string `json:"approximate"`
 }
@@ -1686,7 +1685,7 @@ type RehearsedCall struct {
 	// What became of it.
 	Fate CallFate `json:"fate"`
 	// The rule that denied it, or made it wait for approval.
-	Rule *string `json:"rule,omitempty"`
+	Rule *string `json:"rule"`
 }
 
 // A message and its reply, earlier in a rehearsed conversation.
@@ -1700,11 +1699,11 @@ type RehearsedExchange struct {
 // What a turn did.
 type RehearsedRun struct {
 	// Its reply; null if it gave none.
-	Reply *string `json:"reply,omitempty"`
+	Reply *string `json:"reply"`
 	// Its calls, in order.
 	Calls []*RehearsedCall `json:"calls"`
 	// What it used; null if that is not known.
-	Usage *StepUsage `json:"usage,omitempty"`
+	Usage *StepUsage `json:"usage"`
 }
 
 // Customers' data that outlasts an erasure.
@@ -1720,25 +1719,25 @@ type Remnant struct {
 // Who asked for some work. Rules and bind see these fields.
 type Requester struct {
 	// Who the mail says it is from. That is not verified.
-	Sender *string `json:"sender,omitempty"`
+	Sender *string `json:"sender"`
 	// The way on which it came.
-	Channel *string `json:"channel,omitempty"`
+	Channel *string `json:"channel"`
 	// The user, if the identity was verified. It is unique only together with the issuer.
-	User *string `json:"user,omitempty"`
+	User *string `json:"user"`
 	// Who verified it: web:SEAT or token:NAME.
-	Issuer *string `json:"issuer,omitempty"`
+	Issuer *string `json:"issuer"`
 }
 
 // A Requester to try the rules with.
 type RequesterInput struct {
 	// Who the mail says it is from.
-	Sender *string `json:"sender,omitempty"`
+	Sender *string `json:"sender"`
 	// The way on which it came.
-	Channel *string `json:"channel,omitempty"`
+	Channel *string `json:"channel"`
 	// The verified user.
-	User *string `json:"user,omitempty"`
+	User *string `json:"user"`
 	// Who verified the user: web:SEAT or token:NAME; the seat's own web chat when left out.
-	Issuer *string `json:"issuer,omitempty"`
+	Issuer *string `json:"issuer"`
 }
 
 // A restore from a backup. The log has nothing of the time between the two.
@@ -1750,7 +1749,7 @@ type Restore struct {
 	// The restore's place in the log.
 	Position Position `json:"position"`
 	// The reason that the operator gave.
-	Reason *string `json:"reason,omitempty"`
+	Reason *string `json:"reason"`
 }
 
 // The retention floor of one stream.
@@ -1760,11 +1759,11 @@ type RetainedLog struct {
 	// Versions that were replaced up to here may be purged.
 	Floor Position `json:"floor"`
 	// The lowest term: age, node, backup or hold. Null before the first pass.
-	HeldBy *string `json:"heldBy,omitempty"`
+	HeldBy *string `json:"heldBy"`
 	// The node that holds it, if one does.
-	Node *string `json:"node,omitempty"`
+	Node *string `json:"node"`
 	// Since when that term has been the lowest.
-	Since *time.Time `json:"since,omitempty"`
+	Since *time.Time `json:"since"`
 }
 
 // What the duty retention has published.
@@ -1784,31 +1783,31 @@ type Saga struct {
 	// The seat.
 	Handle string `json:"handle"`
 	// Node that the seat leaves.
-	From *string `json:"from,omitempty"`
+	From *string `json:"from"`
 	// Node that the seat goes to.
-	To *string `json:"to,omitempty"`
+	To *string `json:"to"`
 	// Incarnation that the seat leaves.
-	FromOwner *string `json:"fromOwner,omitempty"`
+	FromOwner *string `json:"fromOwner"`
 	// Incarnation that the seat goes to.
-	ToOwner *string `json:"toOwner,omitempty"`
+	ToOwner *string `json:"toOwner"`
 	// drain, rebalance or move; null for a retirement.
-	Reason *string `json:"reason,omitempty"`
+	Reason *string `json:"reason"`
 	// Who asked for it; the incarnation that last checked a retirement.
-	By *string `json:"by,omitempty"`
+	By *string `json:"by"`
 	// When the broker stored its first event.
 	StartedAt time.Time `json:"startedAt"`
 	// Its first event's place in the log.
 	StartedPosition Position `json:"startedPosition"`
 	// When a handoff may be given up unless something comes of it, by the store's clock; of a seat seen missing, about when the grace will be over; null when it has ended.
-	Deadline *time.Time `json:"deadline,omitempty"`
+	Deadline *time.Time `json:"deadline"`
 	// When the broker stored its end; null while it goes on.
-	EndedAt *time.Time `json:"endedAt,omitempty"`
+	EndedAt *time.Time `json:"endedAt"`
 	// Of a handoff COMPLETED, DECLINED or ABANDONED; of a retirement COMPLETED, RETURNED (the seat came back first) or TAKEN_OVER (who added the seat back finished it); null while it goes on.
-	Outcome *string `json:"outcome,omitempty"`
+	Outcome *string `json:"outcome"`
 	// Why it was declined or abandoned; what holds a retirement whose grace is over: held or protocol.
-	Cause *string `json:"cause,omitempty"`
+	Cause *string `json:"cause"`
 	// For how long the seat was not served, once a handoff has completed.
-	DarkFor *time.Duration `json:"darkFor,omitempty"`
+	DarkFor *Elapsed `json:"darkFor"`
 }
 
 // One page of sagas.
@@ -1820,7 +1819,7 @@ type SagaConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list; null where counting it would mean reading it.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // A saga in a list.
@@ -1836,19 +1835,19 @@ type SandboxHost struct {
 	// The node's id.
 	Node string `json:"node"`
 	// Why it takes no new sandbox: removed, draining, cordoned or withdrawn. Otherwise null.
-	Closed *string `json:"closed,omitempty"`
+	Closed *string `json:"closed"`
 	// How many slots it has; null if it does not answer.
-	Slots *int `json:"slots,omitempty"`
+	Slots *int `json:"slots"`
 	// How many more sandboxes it takes, which is 0 if it is closed; null if it does not answer.
-	Free *int `json:"free,omitempty"`
+	Free *int `json:"free"`
 	// The jobs whose commands run there, or are about to start; null if it does not answer.
-	Jobs []*HostedJob `json:"jobs,omitempty"`
+	Jobs []*HostedJob `json:"jobs"`
 }
 
 // The room that the fleet has for the sandboxes of roles with sandbox.placement.
 type Sandboxes struct {
 	// How many jobs wait for their launch, those of paused and capped seats included; null while that is not known.
-	Queued *int `json:"queued,omitempty"`
+	Queued *int `json:"queued"`
 	// The live nodes that run seats, by id.
 	Hosts []*SandboxHost `json:"hosts"`
 }
@@ -1862,7 +1861,7 @@ type SeatConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list; null where counting it would mean reading it.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // A seat in a list.
@@ -1876,13 +1875,13 @@ type SeatEdge struct {
 // Narrows a list of seats. What is left out narrows nothing.
 type SeatFilter struct {
 	// Only seats in this state.
-	State *SeatState `json:"state,omitempty"`
+	State *SeatState `json:"state"`
 	// Only seats with a tenure in force by this node.
-	Node *string `json:"node,omitempty"`
+	Node *string `json:"node"`
 	// Only seats whose handle begins with this.
-	HandlePrefix *string `json:"handlePrefix,omitempty"`
+	HandlePrefix *string `json:"handlePrefix"`
 	// Only seats whose newest turn failed, or may have failed, and those that could not be started; see Seat.lastError and Seat.startError.
-	Failing *bool `json:"failing,omitempty"`
+	Failing *bool `json:"failing"`
 }
 
 // A schedule that sends a seat mail.
@@ -1894,9 +1893,9 @@ type SeatSchedule struct {
 	// When it is due next.
 	Next time.Time `json:"next"`
 	// The newest due time that was handled; null before the first.
-	LastDue *time.Time `json:"lastDue,omitempty"`
+	LastDue *time.Time `json:"lastDue"`
 	// What became of that: sent, skipped_catchup, skipped_paused or skipped_busy.
-	LastOutcome *string `json:"lastOutcome,omitempty"`
+	LastOutcome *string `json:"lastOutcome"`
 }
 
 // A page of schedules.
@@ -1922,9 +1921,9 @@ type SendResult struct {
 	// Its place in the stream of mail.
 	MailSequence Position `json:"mailSequence"`
 	// The record of the work; null without wait, and when the wait ran out.
-	Completion *Completion `json:"completion,omitempty"`
+	Completion *Completion `json:"completion"`
 	// What the mail waits for; null unless the wait ran out.
-	Waiting *outcome.Wait `json:"waiting,omitempty"`
+	Waiting *outcome.Wait `json:"waiting"`
 }
 
 // Whether a sender's mail is dropped. It names the sender only by a keyed digest.
@@ -1944,9 +1943,9 @@ type SettingChange struct {
 	// Such as roles[support].runner.model.prompt.
 	Path string `json:"path"`
 	// The value in force; null if it is not set.
-	Before *string `json:"before,omitempty"`
+	Before *string `json:"before"`
 	// The document's value; null if it is not set.
-	After *string `json:"after,omitempty"`
+	After *string `json:"after"`
 }
 
 // A row of a seat's memory.
@@ -2014,7 +2013,7 @@ type Skill struct {
 	// Whether a person keeps it from being archived.
 	Pinned bool `json:"pinned"`
 	// Why it changed last; null when nothing was said.
-	Why *string `json:"why,omitempty"`
+	Why *string `json:"why"`
 }
 
 func (Skill) IsMemoryContent() {}
@@ -2028,7 +2027,7 @@ type StepUsage struct {
 	// Tokens written.
 	OutputTokens int64 `json:"outputTokens"`
 	// Estimated cost; null if that is not known.
-	Usd *float64 `json:"usd,omitempty"`
+	Usd *float64 `json:"usd"`
 }
 
 // How a person has a conversation.
@@ -2038,17 +2037,17 @@ type Taking struct {
 	// Who has it.
 	Person string `json:"person"`
 	// Who gave it to her; null for an escalation that nobody has taken up.
-	By *string `json:"by,omitempty"`
+	By *string `json:"by"`
 	// Whether the agent or the customer asked for a person.
 	Escalated bool `json:"escalated"`
 	// Why the agent did so.
-	Reason *string `json:"reason,omitempty"`
+	Reason *string `json:"reason"`
 	// When it began.
 	Since time.Time `json:"since"`
 	// Since when the person owes an answer; null if she owes none.
-	WaitingSince *time.Time `json:"waitingSince,omitempty"`
+	WaitingSince *time.Time `json:"waitingSince"`
 	// When it returns to the agent, unless somebody replies before; null if it stays until it is given back.
-	ReturnsAt *time.Time `json:"returnsAt,omitempty"`
+	ReturnsAt *time.Time `json:"returnsAt"`
 }
 
 // A page of tasks.
@@ -2058,9 +2057,9 @@ type TaskConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list, if this page holds all of it.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 	// Events that the answering copy lacks; null if the log's leader does not answer.
-	Lag *int64 `json:"lag,omitempty"`
+	Lag *int64 `json:"lag"`
 }
 
 // A task in a list.
@@ -2086,17 +2085,17 @@ type Tenure struct {
 	// The claim's place in the log.
 	ClaimedPosition Position `json:"claimedPosition"`
 	// When the broker stored the end; null while the tenure is in force.
-	EndedAt *time.Time `json:"endedAt,omitempty"`
+	EndedAt *time.Time `json:"endedAt"`
 	// The end's place in the log; null while the tenure is in force.
-	EndedPosition *Position `json:"endedPosition,omitempty"`
+	EndedPosition *Position `json:"endedPosition"`
 	// How it ended; null while the tenure is in force.
-	End *TenureEnd `json:"end,omitempty"`
+	End *TenureEnd `json:"end"`
 	// Why it was released or fenced.
-	Reason *string `json:"reason,omitempty"`
+	Reason *string `json:"reason"`
 	// How its lease ran out, if it was taken over, or is not known to have been renewed up to its fence or up to now. Otherwise null.
-	Lapse *Lapse `json:"lapse,omitempty"`
+	Lapse *Lapse `json:"lapse"`
 	// The restore that ended it; null if none did. When it really ended is then unknown.
-	Restore *Restore `json:"restore,omitempty"`
+	Restore *Restore `json:"restore"`
 }
 
 // One page of tenures.
@@ -2108,7 +2107,7 @@ type TenureConnection struct {
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list; null where counting it would mean reading it.
-	TotalCount *int `json:"totalCount,omitempty"`
+	TotalCount *int `json:"totalCount"`
 }
 
 // A tenure in a list.
@@ -2125,7 +2124,7 @@ type TokenFiles struct {
 	Same []string `json:"same"`
 	// The nodes whose file differs from it.
 	Different []string `json:"different"`
-	// The nodes that did not answer, or are too old to.
+	// The nodes that did not answer.
 	Unknown []string `json:"unknown"`
 }
 
@@ -2140,27 +2139,27 @@ type Turn struct {
 	// Whether one of its messages began a chain. A chain without such a turn has lost its beginning, or not completed it.
 	Root bool `json:"root"`
 	// The conversation that it belongs to.
-	Conversation *string `json:"conversation,omitempty"`
+	Conversation *string `json:"conversation"`
 	// The type of its first message.
-	Type *string `json:"type,omitempty"`
+	Type *string `json:"type"`
 	// Who wrote its mail: senders, seats, or the names of API tokens.
 	From []string `json:"from"`
 	// When its last attempt began, by its node's clock.
-	Began *time.Time `json:"began,omitempty"`
+	Began *time.Time `json:"began"`
 	// Tokens of its last attempt; null if none were reported.
-	Tokens *int64 `json:"tokens,omitempty"`
+	Tokens *int64 `json:"tokens"`
 	// Estimated cost of its last attempt; null if that is not known.
-	Usd *float64 `json:"usd,omitempty"`
+	Usd *float64 `json:"usd"`
 	// How earlier attempts ended, the oldest first, as far as that is kept.
 	Retries []*AttemptsEnded `json:"retries"`
 	// Id of the mail that continues the work, if the turn asked a seat or suspended on a job.
-	Next *string `json:"next,omitempty"`
+	Next *string `json:"next"`
 	// What the seat remembers of it; null when its holder cannot be asked now.
-	Memory *TurnMemory `json:"memory,omitempty"`
+	Memory *TurnMemory `json:"memory"`
 	// The steps of all its attempts, in order; null if no record is kept. TOO_COMPLEX if those of a page are over 16 MiB.
-	Steps []*TurnStep `json:"steps,omitempty"`
+	Steps []*TurnStep `json:"steps"`
 	// The mail that it read, from the same record; null if that is not kept. Its size counts as that of steps.
-	Messages []*Message `json:"messages,omitempty"`
+	Messages []*Message `json:"messages"`
 }
 
 // A page of turns.
@@ -2184,7 +2183,7 @@ type TurnMemory struct {
 	// The seat has no such episode: it was forgotten, merged into a summary, or never recorded.
 	Expired bool `json:"expired"`
 	// What its mail said, in at most 2,000 characters; null if expired.
-	Mail *string `json:"mail,omitempty"`
+	Mail *string `json:"mail"`
 	// Names of the tools that it used.
 	Tools []string `json:"tools"`
 	// The calls of all its attempts that reached outside, without arguments and results.
@@ -2202,29 +2201,29 @@ type TurnStep struct {
 	// When it began, by its node's clock.
 	At time.Time `json:"at"`
 	// How long it took.
-	Took *time.Duration `json:"took,omitempty"`
+	Took *Elapsed `json:"took"`
 	// For started, the revision of the company.
-	Revision *int64 `json:"revision,omitempty"`
+	Revision *int64 `json:"revision"`
 	// The model that was instructed or asked.
-	Model *string `json:"model,omitempty"`
+	Model *string `json:"model"`
 	// The instructions, the model's answer, or what it was told of that. For a call that a REST API answered with an error, the method and the path.
-	Text *string `json:"text,omitempty"`
+	Text *string `json:"text"`
 	// The tool that was called.
-	Tool *string `json:"tool,omitempty"`
+	Tool *string `json:"tool"`
 	// For a job's own_tool, the id that its call has in the answer.
-	CallID *string `json:"callId,omitempty"`
+	CallID *string `json:"callId"`
 	// The mail, or the call's arguments. A string if it was cut. For a job's answer, its calls: a list of objects with id, tool and input.
-	Input JSON `json:"input,omitempty"`
+	Input JSON `json:"input"`
 	// The call's result, or the reply. A string if it was cut.
-	Output JSON `json:"output,omitempty"`
+	Output JSON `json:"output"`
 	// Why the request, the call or the attempt failed.
-	Error *string `json:"error,omitempty"`
+	Error *string `json:"error"`
 	// For calls made, failed, refused or unknown; for ended, how the attempt did.
-	Outcome *string `json:"outcome,omitempty"`
+	Outcome *string `json:"outcome"`
 	// What the request, or for ended the whole attempt, used.
-	Usage *StepUsage `json:"usage,omitempty"`
+	Usage *StepUsage `json:"usage"`
 	// For resumed, how many steps of earlier attempts it goes on from.
-	ResumedSteps *int `json:"resumedSteps,omitempty"`
+	ResumedSteps *int `json:"resumedSteps"`
 	// The rule that denied the call, or made it wait for approval.
 	Rule *string `json:"rule,omitempty"`
 	// The node made this call after a person had approved it.
@@ -2258,7 +2257,7 @@ type UndoneEdit struct {
 // What a seat or the company used in one window.
 type Usage struct {
 	// Handle of the seat; null for the company.
-	Handle *string `json:"handle,omitempty"`
+	Handle *string `json:"handle"`
 	// When the window starts.
 	From time.Time `json:"from"`
 	// When the next one starts.
@@ -2286,17 +2285,17 @@ type Usage struct {
 	// Whether one of these caps is reached.
 	Exhausted bool `json:"exhausted"`
 	// The part that reflection used. Null if the window has charges of release 0.4.0 or earlier that may be for reflection.
-	Reflection *ReflectionUsage `json:"reflection,omitempty"`
+	Reflection *ReflectionUsage `json:"reflection"`
 }
 
 // Caps for one window. Null is unlimited.
 type UsageCaps struct {
 	// On input plus output.
-	Tokens *int64 `json:"tokens,omitempty"`
+	Tokens *int64 `json:"tokens"`
 	// On the estimated cost.
-	Usd *float64 `json:"usd,omitempty"`
+	Usd *float64 `json:"usd"`
 	// On attempts and launches.
-	Turns *int64 `json:"turns,omitempty"`
+	Turns *int64 `json:"turns"`
 }
 
 // Mail that waits in an inbox.
@@ -2304,17 +2303,17 @@ type WaitingMail struct {
 	// Its place in the stream of mail.
 	Position Position `json:"position"`
 	// Event id; null when it cannot be read.
-	ID *string `json:"id,omitempty"`
+	ID *string `json:"id"`
 	// Its type; null when it cannot be read.
-	Type *string `json:"type,omitempty"`
+	Type *string `json:"type"`
 	// Conversation that it belongs to; mail without one is a turn of its own.
-	Conversation *string `json:"conversation,omitempty"`
+	Conversation *string `json:"conversation"`
 	// Its chain; null when it cannot be read.
-	Chain *string `json:"chain,omitempty"`
+	Chain *string `json:"chain"`
 	// Who wrote it, as in Turn; null when that is not known.
-	From *string `json:"from,omitempty"`
+	From *string `json:"from"`
 	// Who sent it, as the sender says.
-	Source *string `json:"source,omitempty"`
+	Source *string `json:"source"`
 	// When the broker stored it.
 	At time.Time `json:"at"`
 	// What the seat has done with it so far.
@@ -2324,15 +2323,15 @@ type WaitingMail struct {
 	// The newest attempt on it that failed, and when it is tried again.
 	LastError *LastError `json:"lastError"`
 	// The run that it is held behind; null when it is not held.
-	Run *string `json:"run,omitempty"`
+	Run *string `json:"run"`
 	// The parked record that it was replayed from; null when it was not.
-	ReplayOf *Position `json:"replayOf,omitempty"`
+	ReplayOf *Position `json:"replayOf"`
 	// Length of what it says, in bytes.
 	Bytes int `json:"bytes"`
 	// What it says; null when that is not JSON.
-	Data JSON `json:"data,omitempty"`
+	Data JSON `json:"data"`
 	// Why it cannot be read; it is parked when its turn comes. Null when it can.
-	Undecodable *string `json:"undecodable,omitempty"`
+	Undecodable *string `json:"undecodable"`
 }
 
 // One page of waiting mail.
@@ -2366,7 +2365,7 @@ type Work struct {
 	// The tools that each of them took.
 	Tools []string `json:"tools"`
 	// When the newest of them ended.
-	Ended *time.Time `json:"ended,omitempty"`
+	Ended *time.Time `json:"ended"`
 	// What the mail of the newest one said.
 	Asked string `json:"asked"`
 }
@@ -2436,20 +2435,6 @@ func (e CallFate) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *CallFate) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e CallFate) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // What became of a call.
 type CallOutcome string
 
@@ -2501,20 +2486,6 @@ func (e *CallOutcome) UnmarshalGQL(v any) error {
 
 func (e CallOutcome) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *CallOutcome) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e CallOutcome) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // What would become of a call.
@@ -2570,20 +2541,6 @@ func (e CallVerdict) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *CallVerdict) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e CallVerdict) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // What is known of a seat's holder at an instant.
 type Certainty string
 
@@ -2632,20 +2589,6 @@ func (e *Certainty) UnmarshalGQL(v any) error {
 
 func (e Certainty) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *Certainty) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e Certainty) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // How far a conversation is. With several kinds of open work, it has the first state that applies.
@@ -2704,20 +2647,6 @@ func (e ConversationState) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *ConversationState) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e ConversationState) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // What a node's copy of a stream is worth.
 type CopyState string
 
@@ -2769,20 +2698,6 @@ func (e *CopyState) UnmarshalGQL(v any) error {
 
 func (e CopyState) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *CopyState) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e CopyState) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // How far a message to a customer has got.
@@ -2838,20 +2753,6 @@ func (e Delivery) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *Delivery) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e Delivery) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // What a flag says. More may be added.
 type FlagKind string
 
@@ -2897,20 +2798,6 @@ func (e *FlagKind) UnmarshalGQL(v any) error {
 
 func (e FlagKind) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *FlagKind) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e FlagKind) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // How a job ended.
@@ -2963,20 +2850,6 @@ func (e JobEnd) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *JobEnd) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e JobEnd) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // What a job waits for.
 type JobKind string
 
@@ -3025,20 +2898,6 @@ func (e *JobKind) UnmarshalGQL(v any) error {
 
 func (e JobKind) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *JobKind) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e JobKind) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // What a warning on a job is about.
@@ -3095,20 +2954,6 @@ func (e *JobMarkKind) UnmarshalGQL(v any) error {
 
 func (e JobMarkKind) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *JobMarkKind) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e JobMarkKind) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // The result with which the agent resumes.
@@ -3173,20 +3018,6 @@ func (e JobOutcome) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *JobOutcome) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e JobOutcome) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // The state of a job.
 type JobState string
 
@@ -3243,20 +3074,6 @@ func (e JobState) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *JobState) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e JobState) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // What becomes of mail on which an attempt failed.
 type LastErrorState string
 
@@ -3310,20 +3127,6 @@ func (e LastErrorState) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *LastErrorState) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e LastErrorState) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // What a mailbox is.
 type MailboxState string
 
@@ -3374,20 +3177,6 @@ func (e MailboxState) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *MailboxState) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e MailboxState) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // What a row of memory is about.
 type MemoryKind string
 
@@ -3436,20 +3225,6 @@ func (e *MemoryKind) UnmarshalGQL(v any) error {
 
 func (e MemoryKind) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *MemoryKind) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e MemoryKind) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // What wrote a row of memory.
@@ -3505,20 +3280,6 @@ func (e MemorySource) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *MemorySource) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e MemorySource) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // How far to believe a row of memory. A row that was made from others is trusted no more than the weakest of them.
 type MemoryTrust string
 
@@ -3564,20 +3325,6 @@ func (e *MemoryTrust) UnmarshalGQL(v any) error {
 
 func (e MemoryTrust) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *MemoryTrust) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e MemoryTrust) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // Who wrote a message of a conversation. More may be added.
@@ -3636,20 +3383,6 @@ func (e MessageAuthor) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *MessageAuthor) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e MessageAuthor) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // Whether a node is there, according to the log and never to a wall clock.
 type NodeState string
 
@@ -3704,20 +3437,6 @@ func (e *NodeState) UnmarshalGQL(v any) error {
 
 func (e NodeState) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *NodeState) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e NodeState) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // What became of a turn whose seat was paused.
@@ -3776,20 +3495,6 @@ func (e PausedTurnState) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *PausedTurnState) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e PausedTurnState) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // What a Preview tells.
 type PreviewKind string
 
@@ -3841,20 +3546,6 @@ func (e *PreviewKind) UnmarshalGQL(v any) error {
 
 func (e PreviewKind) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *PreviewKind) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e PreviewKind) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // How far a rehearsal is. More may be added.
@@ -3913,20 +3604,6 @@ func (e RehearsalState) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *RehearsalState) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e RehearsalState) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // What a token or a person may do. OPERATE includes READ, SEND and DECIDE, and ADMIN includes all.
 type Role string
 
@@ -3980,20 +3657,6 @@ func (e Role) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *Role) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e Role) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // What sagas are for.
 type SagaKind string
 
@@ -4036,20 +3699,6 @@ func (e *SagaKind) UnmarshalGQL(v any) error {
 
 func (e SagaKind) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *SagaKind) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e SagaKind) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // Whether somebody works on a seat.
@@ -4114,20 +3763,6 @@ func (e SeatState) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *SeatState) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e SeatState) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // Whether an agent is offered a skill.
 type SkillState string
 
@@ -4175,20 +3810,6 @@ func (e SkillState) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *SkillState) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e SkillState) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // How a tenure ended. LAPSED: ended by the claim that took it over; endedAt and endedPosition are that claim's.
 type TenureEnd string
 
@@ -4234,20 +3855,6 @@ func (e *TenureEnd) UnmarshalGQL(v any) error {
 
 func (e TenureEnd) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *TenureEnd) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e TenureEnd) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // What can be under way in a conversation. More may be added.
@@ -4306,20 +3913,6 @@ func (e UnderWayKind) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
 }
 
-func (e *UnderWayKind) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e UnderWayKind) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
-}
-
 // A period of the company's calendar.
 type UsageWindow string
 
@@ -4365,20 +3958,6 @@ func (e *UsageWindow) UnmarshalGQL(v any) error {
 
 func (e UsageWindow) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *UsageWindow) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e UsageWindow) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }
 
 // What a seat has done with mail that waits.
@@ -4432,18 +4011,4 @@ func (e *WaitingMailState) UnmarshalGQL(v any) error {
 
 func (e WaitingMailState) MarshalGQL(w io.Writer) {
 	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
-}
-
-func (e *WaitingMailState) UnmarshalJSON(b []byte) error {
-	s, err := strconv.Unquote(string(b))
-	if err != nil {
-		return err
-	}
-	return e.UnmarshalGQL(s)
-}
-
-func (e WaitingMailState) MarshalJSON() ([]byte, error) {
-	var buf bytes.Buffer
-	e.MarshalGQL(&buf)
-	return buf.Bytes(), nil
 }

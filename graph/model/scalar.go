@@ -1,6 +1,7 @@
 package model
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -29,6 +30,12 @@ func (p *Position) UnmarshalGQL(v any) error {
 	return err
 }
 
+// MarshalText makes the position a string in JSON.
+func (p Position) MarshalText() ([]byte, error) { return strconv.AppendUint(nil, uint64(p), 10), nil }
+
+// UnmarshalText reads a decimal string.
+func (p *Position) UnmarshalText(text []byte) error { return p.UnmarshalGQL(string(text)) }
+
 // MarshalGQL writes the epoch as a decimal string.
 func (e Epoch) MarshalGQL(w io.Writer) { writeUint(w, uint64(e)) }
 
@@ -38,6 +45,12 @@ func (e *Epoch) UnmarshalGQL(v any) error {
 	*e = Epoch(n)
 	return err
 }
+
+// MarshalText makes the epoch a string in JSON.
+func (e Epoch) MarshalText() ([]byte, error) { return Position(e).MarshalText() }
+
+// UnmarshalText reads a decimal string.
+func (e *Epoch) UnmarshalText(text []byte) error { return e.UnmarshalGQL(string(text)) }
 
 // A writer of gqlgen's is a buffer in memory, which cannot fail; this holds for
 // every write of this file.
@@ -92,6 +105,30 @@ func UnmarshalDuration(v any) (time.Duration, error) {
 	return d, nil
 }
 
+// Elapsed is a Duration in a type that the command line reads and prints. In JSON it is ISO 8601, where a
+// time.Duration is a number.
+type Elapsed time.Duration
+
+// MarshalGQL writes ISO 8601.
+func (d Elapsed) MarshalGQL(w io.Writer) { MarshalDuration(time.Duration(d)).MarshalGQL(w) }
+
+// UnmarshalGQL reads ISO 8601.
+func (d *Elapsed) UnmarshalGQL(v any) error {
+	read, err := UnmarshalDuration(v)
+	*d = Elapsed(read)
+	return err
+}
+
+// MarshalJSON writes ISO 8601.
+func (d Elapsed) MarshalJSON() ([]byte, error) {
+	var b bytes.Buffer
+	d.MarshalGQL(&b)
+	return b.Bytes(), nil
+}
+
+// UnmarshalText reads ISO 8601.
+func (d *Elapsed) UnmarshalText(text []byte) error { return d.UnmarshalGQL(string(text)) }
+
 // JSON is a JSON value as text.
 type JSON json.RawMessage
 
@@ -107,6 +144,12 @@ func (j *JSON) UnmarshalGQL(v any) error {
 	*j = JSON(data)
 	return nil
 }
+
+// MarshalJSON writes the value as it is.
+func (j JSON) MarshalJSON() ([]byte, error) { return json.RawMessage(j).MarshalJSON() }
+
+// UnmarshalJSON keeps the value as it is.
+func (j *JSON) UnmarshalJSON(data []byte) error { return (*json.RawMessage)(j).UnmarshalJSON(data) }
 
 // kindOf names a value as JSON does, for people.
 func kindOf(v any) string {

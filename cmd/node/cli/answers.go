@@ -13,7 +13,10 @@ import (
 )
 
 // The API's answers, under the API's own names: -o json writes them again as they are. A pointer is nil
-// where the API answers null. A type that is declared over graph/model gets its JSON from model_json.go.
+// where the API answers null. A type of graph/model serves where a query selects its fields in their order.
+
+// unselected hides a field of an embedded model that the query does not select, so that -o json leaves it out.
+type unselected struct{}
 
 type (
 	asOf     = client.AsOf
@@ -47,14 +50,19 @@ func doubt(a asOf) string {
 }
 
 type apiNode struct {
-	model.Node
-	PresenceExpiresAt *time.Time
-	Silence           *client.SilentNode
-	Load              *client.Load // nil: not known, or not asked for
+	ID                string             `json:"id"`
+	Incarnation       string             `json:"incarnation"`
+	State             model.NodeState    `json:"state"`
+	Roles             []string           `json:"roles"`
+	Labels            []*model.Label     `json:"labels"`
+	Protocol          int                `json:"protocol"`
+	Level             int                `json:"level"`
+	PresenceExpiresAt *time.Time         `json:"presenceExpiresAt"`
+	Since             *time.Time         `json:"since"`
+	SeatsHeld         *int               `json:"seatsHeld"`
+	CompanyRevision   *int               `json:"companyRevision"`
+	Silence           *client.SilentNode `json:"silence"`
 }
-
-func (n *apiNode) UnmarshalJSON(b []byte) error { return unmarshalModel(b, n) }
-func (n apiNode) MarshalJSON() ([]byte, error)  { return marshalModel(n, nodeFields) }
 
 const nodeFields = `id incarnation state roles labels { key value } protocol level presenceExpiresAt since seatsHeld companyRevision ` + client.SilenceFields
 
@@ -96,9 +104,6 @@ func (n apiNode) labelList() string {
 
 // pause is one in force.
 type pause model.Pause
-
-func (p *pause) UnmarshalJSON(b []byte) error { return unmarshalModel(b, p) }
-func (p pause) MarshalJSON() ([]byte, error)  { return marshalModel(p, pauseFields) }
 
 const pauseFields = `by reason since stopTurn`
 
@@ -146,10 +151,11 @@ type tenureList struct {
 	PageInfo pageInfo `json:"pageInfo"`
 }
 
-type apiTenure model.Tenure
-
-func (t *apiTenure) UnmarshalJSON(b []byte) error { return unmarshalModel(b, t) }
-func (t apiTenure) MarshalJSON() ([]byte, error)  { return marshalModel(t, tenureFields) }
+type apiTenure struct {
+	model.Tenure
+	Lapse   unselected `json:"lapse,omitzero"`
+	Restore unselected `json:"restore,omitzero"`
+}
 
 const tenureFields = `handle epoch owner nodeId claimedAt claimedPosition endedAt endedPosition end reason`
 
@@ -167,10 +173,10 @@ type sendResult struct {
 	suspended bool   // its turn has completed, and the work goes on
 }
 
-type completion model.Completion
-
-func (c *completion) UnmarshalJSON(b []byte) error { return unmarshalModel(b, c) }
-func (c completion) MarshalJSON() ([]byte, error)  { return marshalModel(c, completionFields, "erased") }
+type completion struct {
+	model.Completion
+	Erased bool `json:"erased,omitempty"`
+}
 
 const completionFields = `handle workKey eventIds epoch node at outcome skipped attempts reply replyBytes why erased`
 

@@ -18,11 +18,6 @@ const (
 }`
 )
 
-type callCheck model.CallCheck
-
-func (c *callCheck) UnmarshalJSON(b []byte) error { return unmarshalModel(b, c) }
-func (c callCheck) MarshalJSON() ([]byte, error)  { return marshalModel(c, callCheckFields) }
-
 func (c *cli) callCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check HANDLE TOOL",
@@ -59,7 +54,7 @@ depends on a total is UNKNOWN. Without --user, the requester is not verified.`,
 			}
 		}
 		variables := map[string]any{"handle": args[0], "tool": args[1], "arguments": *arguments, "requester": requester}
-		got, err := askNode[struct{ CheckCall callCheck }](c, cmd, callCheckQuery, variables)
+		got, err := askNode[struct{ CheckCall model.CallCheck }](c, cmd, callCheckQuery, variables)
 		if err != nil {
 			return err
 		}
@@ -74,7 +69,7 @@ depends on a total is UNKNOWN. Without --user, the requester is not verified.`,
 	return cmd
 }
 
-func (o output) callCheck(check callCheck) error {
+func (o output) callCheck(check model.CallCheck) error {
 	if o.format != formatText {
 		return o.json(check)
 	}

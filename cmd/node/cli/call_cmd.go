@@ -30,10 +30,10 @@ const callsQuery = `query($handle: ID!, $outcomes: [CallOutcome!], $first: Int, 
 const callFields = `position tool outcome why arguments result began ended epoch eventIds node`
 
 // outsideCall is a call as the API has it.
-type outsideCall model.Call
-
-func (c *outsideCall) UnmarshalJSON(b []byte) error { return unmarshalModel(b, c) }
-func (c outsideCall) MarshalJSON() ([]byte, error)  { return marshalModel(c, callFields) }
+type outsideCall struct {
+	model.Call
+	To unselected `json:"to,omitzero"`
+}
 
 type callList struct {
 	AsOf  memoryAsOf    `json:"asOf"`

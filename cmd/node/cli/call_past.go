@@ -34,9 +34,6 @@ const recordedCallFields = `run step tool outcome why arguments result began end
 // recordedCall is a call as the record of turns has it.
 type recordedCall model.RecordedCall
 
-func (c *recordedCall) UnmarshalJSON(b []byte) error { return unmarshalModel(b, c) }
-func (c recordedCall) MarshalJSON() ([]byte, error)  { return marshalModel(c, recordedCallFields) }
-
 func (c recordedCall) row() []string {
 	approver := none
 	if c.Approval != nil {

@@ -37,23 +37,18 @@ func readDocument(cmd *cobra.Command, path string) (name string, doc []byte, err
 
 // judged is a document's problems as they are printed.
 type judged struct {
-	File     string       `json:"file"`
-	Company  string       `json:"company,omitempty"`
-	Seats    int          `json:"seats"`
-	Humans   int          `json:"humans"`
-	Problems []apiProblem `json:"problems"`
-	Warnings []apiProblem `json:"warnings,omitempty"`
+	File     string           `json:"file"`
+	Company  string           `json:"company,omitempty"`
+	Seats    int              `json:"seats"`
+	Humans   int              `json:"humans"`
+	Problems []*model.Problem `json:"problems"`
+	Warnings []*model.Problem `json:"warnings,omitempty"`
 }
-
-type apiProblem model.Problem
-
-func (p *apiProblem) UnmarshalJSON(b []byte) error { return unmarshalModel(b, p) }
-func (p apiProblem) MarshalJSON() ([]byte, error)  { return marshalModel(p, problemFields) }
 
 const problemFields = `path line column message fix`
 
-// say is file:line:column: path: message; fix.
-func (p apiProblem) say(file string) string {
+// sayProblem is file:line:column: path: message; fix.
+func sayProblem(p *model.Problem, file string) string {
 	shown := company.Problem{Source: display.Text(file), Path: display.Text(p.Path), Message: display.Text(p.Message)}
 	if p.Line != nil && p.Column != nil {
 		shown.Line, shown.Column = *p.Line, *p.Column
@@ -66,10 +61,10 @@ func (p apiProblem) say(file string) string {
 
 // problemsOf puts what is wrong with a document into the API's form; nil when
 // err is about something else.
-func problemsOf(err error) []apiProblem {
-	var out []apiProblem
+func problemsOf(err error) []*model.Problem {
+	var out []*model.Problem
 	for _, p := range roster.ProblemsOf(err) {
-		one := apiProblem{Path: p.Path, Message: p.Message}
+		one := &model.Problem{Path: p.Path, Message: p.Message}
 		if p.Line > 0 {
 			one.Line, one.Column = &p.Line, &p.Column
 		}
@@ -82,19 +77,19 @@ func problemsOf(err error) []apiProblem {
 }
 
 // printWarnings prints a document's warnings and returns them.
-func printWarnings(cmd *cobra.Command, file string, doc []byte) []apiProblem {
+func printWarnings(cmd *cobra.Command, file string, doc []byte) []*model.Problem {
 	warnings := problemsOf(company.Warnings(file, doc))
 	for _, w := range warnings {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", w.say(file))
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", sayProblem(w, file))
 	}
 	return warnings
 }
 
 // badDocument is how a command ends that was given one with problems.
-func badDocument(file string, problems []apiProblem) error {
+func badDocument(file string, problems []*model.Problem) error {
 	lines := make([]string, len(problems))
 	for i, p := range problems {
-		lines[i] = p.say(file)
+		lines[i] = sayProblem(p, file)
 	}
 	return &exitcode.Error{Code: exitcode.BadConfig, Err: errors.New(strings.Join(lines, "\n"))}
 }
@@ -115,7 +110,7 @@ is fine, 78 when it is not.`,
 			}
 			acme, _, wrong := roster.Pack(name, doc)
 			agents := len(acme.AgentSeats())
-			j := judged{File: name, Company: acme.Name, Seats: agents, Humans: len(acme.Roles) - agents, Problems: []apiProblem{}}
+			j := judged{File: name, Company: acme.Name, Seats: agents, Humans: len(acme.Roles) - agents, Problems: []*model.Problem{}}
 			if problems := problemsOf(wrong); problems != nil {
 				j = judged{File: name, Problems: problems}
 			} else if wrong != nil {
@@ -145,11 +140,8 @@ const applyFields = `revision unchanged before added removed moved changed renam
 
 type applyResult struct {
 	model.ApplyResult
-	Problems []apiProblem
+	Warnings unselected `json:"warnings,omitzero"`
 }
-
-func (r *applyResult) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
-func (r applyResult) MarshalJSON() ([]byte, error)  { return marshalModel(r, applyFields) }
 
 // applyCompany asks for an apply, or with dry for what it would do.
 func applyCompany(ctx context.Context, cl *client.Client, doc []byte, expected int, dry bool, reason string) (applyResult, error) {

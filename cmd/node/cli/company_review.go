@@ -113,7 +113,7 @@ func (r applyResult) refusal(force bool) error {
 func problemLines(prefix string, findings []*model.Problem) string {
 	var lines strings.Builder
 	for _, p := range findings {
-		fmt.Fprintln(&lines, prefix+apiProblem(*p).say(""))
+		fmt.Fprintln(&lines, prefix+sayProblem(p, ""))
 	}
 
 	return lines.String()

@@ -13,11 +13,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/exitcode"
 )
 
-type apiRevision model.CompanyRevision
-
-func (r *apiRevision) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
-func (r apiRevision) MarshalJSON() ([]byte, error) {
-	return marshalModel(r, revisionFields+" document", "document")
+type apiRevision struct {
+	model.CompanyRevision
+	Document string `json:"document,omitempty"`
 }
 
 const revisionFields = `revision name digest seatCount position appliedAt actor reason`

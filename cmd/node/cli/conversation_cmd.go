@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -39,14 +40,26 @@ const (
 )
 
 // listedConversation is a conversation as the API has it.
-type listedConversation model.ConversationStatus
-
-func (s *listedConversation) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
-func (s listedConversation) MarshalJSON() ([]byte, error) {
-	if s.Flags == nil { // they were not asked for
-		return marshalModel(s, conversationFields)
-	}
-	return marshalModel(s, flaggedFields)
+type listedConversation struct {
+	Handle         string                  `json:"handle"`
+	Conversation   *string                 `json:"conversation"`
+	EventID        *string                 `json:"eventId"`
+	Customer       *string                 `json:"customer"`
+	CustomerName   *string                 `json:"customerName"`
+	Channel        string                  `json:"channel"`
+	State          model.ConversationState `json:"state"`
+	Delivery       *model.Delivery         `json:"delivery"`
+	At             time.Time               `json:"at"`
+	Summary        string                  `json:"summary"`
+	Question       *string                 `json:"question"`
+	Taking         *model.Taking           `json:"taking"`
+	Asked          *string                 `json:"asked"`
+	LastRun        *string                 `json:"lastRun"`
+	IssueURL       *string                 `json:"issueUrl"`
+	PullRequestURL *string                 `json:"pullRequestUrl"`
+	IssueTitle     *string                 `json:"issueTitle"`
+	Usage          *model.JobUsage         `json:"usage"`
+	Flags          []*model.Flag           `json:"flags,omitzero"` // nil: not asked for
 }
 
 // key returns what the other verbs take as its ID.
@@ -70,13 +83,9 @@ func (s listedConversation) with() string {
 
 // openedConversation is a conversation with its messages.
 type openedConversation struct {
-	model.ConversationStatus
+	listedConversation
+	Flags    []*model.Flag                `json:"flags"`
 	Messages []*model.ConversationMessage `json:"messages"`
-}
-
-func (s *openedConversation) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
-func (s openedConversation) MarshalJSON() ([]byte, error) {
-	return marshalModel(s, flaggedFields+" messages { "+dialogueFields+" }")
 }
 
 func (c *cli) conversationCommand() *cobra.Command {
@@ -263,7 +272,7 @@ func (o output) conversation(s *openedConversation) error {
 	if o.format != formatText {
 		return o.json(s)
 	}
-	head := listedConversation(s.ConversationStatus)
+	head := s.listedConversation
 	rows := [][]string{
 		{"seat", display.Text(s.Handle)}, {"id", head.key()}, {"customer", remarked(s.Customer, s.CustomerName)},
 		{"channel", display.Text(s.Channel)}, {"state", head.state()}, {"with", head.with()},

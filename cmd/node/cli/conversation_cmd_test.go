@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
@@ -88,7 +89,7 @@ func TestAnEmptyMailIsNotFlagged(t *testing.T) {
 }
 
 func TestFlagsThatWereNotAskedForAreLeftOut(t *testing.T) {
-	if got, err := (listedConversation{}).MarshalJSON(); err != nil || bytes.Contains(got, []byte("flags")) {
+	if got, err := json.Marshal(listedConversation{}); err != nil || bytes.Contains(got, []byte("flags")) {
 		t.Errorf("got %s, %v", got, err)
 	}
 }

@@ -29,21 +29,16 @@ next pass on another node is not due yet.`,
 
 const dutyFields = `name holder epoch lastPass result why`
 
-type dutyRow model.Duty
-
-func (d *dutyRow) UnmarshalJSON(b []byte) error { return unmarshalModel(b, d) }
-func (d dutyRow) MarshalJSON() ([]byte, error)  { return marshalModel(d, dutyFields) }
-
 func (c *cli) listDuties(cmd *cobra.Command, _ []string) error {
 	got, err := askNode[struct {
-		Duties []dutyRow `json:"duties"`
+		Duties []model.Duty `json:"duties"`
 	}](c, cmd, `query { duties { `+dutyFields+` } }`, nil)
 	if err != nil {
 		return err
 	}
 	out := c.output(cmd)
 	if out.format != formatText {
-		return listing[dutyRow]{whole: got, items: got.Duties}.write(out)
+		return listing[model.Duty]{whole: got, items: got.Duties}.write(out)
 	}
 	var rows [][]string
 	for _, d := range got.Duties {

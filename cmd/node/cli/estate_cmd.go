@@ -40,13 +40,8 @@ its seats and uses another node's copy.`,
 
 const estateFields = `generation records bytes unembedded objectsMissing nodes { id state reason position lag }`
 
-type apiEstate model.Estate
-
-func (e *apiEstate) UnmarshalJSON(b []byte) error { return unmarshalModel(b, e) }
-func (e apiEstate) MarshalJSON() ([]byte, error)  { return marshalModel(e, estateFields) }
-
 func (c *cli) estateStatus(cmd *cobra.Command, _ []string) error {
-	e, err := askEstate[apiEstate](c, cmd, "query", "estate", nil, estateFields)
+	e, err := askEstate[model.Estate](c, cmd, "query", "estate", nil, estateFields)
 	if err != nil {
 		return err
 	}
@@ -88,19 +83,14 @@ rebuild or backup needs it.`,
 
 const retainedFields = `stream floor heldBy node since`
 
-type retainedLog model.RetainedLog
-
-func (l *retainedLog) UnmarshalJSON(b []byte) error { return unmarshalModel(b, l) }
-func (l retainedLog) MarshalJSON() ([]byte, error)  { return marshalModel(l, retainedFields) }
-
 func (c *cli) retentionStatus(cmd *cobra.Command, _ []string) error {
 	r, err := askEstate[struct {
-		Logs []retainedLog `json:"logs"`
+		Logs []model.RetainedLog `json:"logs"`
 	}](c, cmd, "query", "retention", nil, "logs { "+retainedFields+" }")
 	if err != nil {
 		return err
 	}
-	return listing[retainedLog]{whole: r, items: r.Logs, header: []string{"STREAM", "FLOOR", "HELD BY", "NODE", "SINCE"}, row: func(l retainedLog) []string {
+	return listing[model.RetainedLog]{whole: r, items: r.Logs, header: []string{"STREAM", "FLOOR", "HELD BY", "NODE", "SINCE"}, row: func(l model.RetainedLog) []string {
 		return []string{display.Text(l.Stream), cell(l.Floor), given(l.HeldBy), given(l.Node), ago(l.Since, c.now())}
 	}}.write(c.output(cmd))
 }

@@ -43,9 +43,10 @@ type apiFleet struct {
 	EvidenceUnknown bool `json:"evidenceUnknown,omitempty"`
 }
 
-type loadedNode struct{ apiNode }
-
-func (n loadedNode) MarshalJSON() ([]byte, error) { return marshalModel(n, nodeFields+" load") }
+type loadedNode struct {
+	apiNode
+	Load *client.Load `json:"load"` // nil: not known
+}
 
 const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current voters votersOnline } seatCount heldCount leaseTtl level ` + alarmFields + ` ` + evidenceFields + ` ` + sandboxFields + ` } }`
 

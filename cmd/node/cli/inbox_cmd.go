@@ -41,13 +41,20 @@ const peekQuery = `query($handle: ID!, $first: Int, $after: String) {
 }`
 
 type waitingMail struct {
-	model.WaitingMail
-	LastError client.LastError
-}
-
-func (m *waitingMail) UnmarshalJSON(b []byte) error { return unmarshalModel(b, m) }
-func (m waitingMail) MarshalJSON() ([]byte, error) {
-	return marshalModel(m, waitingFields+" data", "data")
+	Position     model.Position         `json:"position"`
+	ID           *string                `json:"id"`
+	Type         *string                `json:"type"`
+	Conversation *string                `json:"conversation"`
+	Source       *string                `json:"source"`
+	At           time.Time              `json:"at"`
+	State        model.WaitingMailState `json:"state"`
+	Attempts     int                    `json:"attempts"`
+	Run          *string                `json:"run"`
+	ReplayOf     *model.Position        `json:"replayOf"`
+	Bytes        int                    `json:"bytes"`
+	Undecodable  *string                `json:"undecodable"`
+	LastError    client.LastError       `json:"lastError"`
+	Data         model.JSON             `json:"data,omitempty"`
 }
 
 // waits says in a word or two why it waits.

@@ -27,10 +27,10 @@ const parkedContentQuery = `query($handle: ID!, $position: Position!) {
   parkedContent(handle: $handle, position: $position) { headers data raw }
 }`
 
-type parkedMail model.ParkedMail
-
-func (m *parkedMail) UnmarshalJSON(b []byte) error { return unmarshalModel(b, m) }
-func (m parkedMail) MarshalJSON() ([]byte, error)  { return marshalModel(m, parkedFields) }
+type parkedMail struct {
+	model.ParkedMail
+	Chain unselected `json:"chain,omitzero"`
+}
 
 // became is what an operator made of it.
 func (m parkedMail) became() string {
@@ -115,19 +115,15 @@ func (c *cli) writeParked(cmd *cobra.Command, l parkedList) error {
 
 // parkedContent is what one parked mail says.
 type parkedContent struct {
-	Headers map[string][]string
-	Data    json.RawMessage
-	Raw     *string
+	Headers map[string][]string `json:"headers"`
+	Data    json.RawMessage     `json:"data"`
+	Raw     *string             `json:"raw"`
 }
 
 // parkedInFull is a parked mail with what it says.
 type parkedInFull struct {
 	parkedMail
 	parkedContent
-}
-
-func (m parkedInFull) MarshalJSON() ([]byte, error) {
-	return marshalModel(m, parkedFields+" headers data raw")
 }
 
 func (c *cli) showParked(cmd *cobra.Command, cl *client.Client, handle, position string) error {

@@ -153,7 +153,7 @@ func warnOfQueuedMail(cmd *cobra.Command, cl *client.Client, jobs []apiJob, hand
 	defer cancel()
 	got, unseen, err := askPart[struct {
 		FindConversations struct {
-			client.Page[listedConversation]
+			client.Page[model.ConversationStatus]
 			OpenKnown bool
 		}
 	}](ctx, cl, queuedMailQuery, map[string]any{"handle": handle})

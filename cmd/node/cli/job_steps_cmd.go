@@ -26,10 +26,12 @@ const jobStepFields = `attempt number kind at took model text tool callId input 
 
 const jobStepsQuery = `query($id: ID!, $after: String) { jobSteps(id: $id, after: $after) { steps { ` + jobStepFields + ` } cursor more ended unrecorded } }`
 
-type jobStep model.TurnStep
-
-func (s *jobStep) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
-func (s jobStep) MarshalJSON() ([]byte, error)  { return marshalModel(s, jobStepFields) }
+type jobStep struct {
+	model.TurnStep
+	Revision     unselected `json:"revision,omitzero"`
+	ResumedSteps unselected `json:"resumedSteps,omitzero"`
+	Approved     unselected `json:"approved,omitzero"`
+}
 
 type jobStepsPage struct {
 	Steps       []jobStep
@@ -158,7 +160,7 @@ type begunCall struct {
 func (t *runTranscript) write(w io.Writer, steps []jobStep) error {
 	t.Reset()
 	for _, s := range steps {
-		t.step(model.TurnStep(s))
+		t.step(s.TurnStep)
 	}
 	_, err := io.WriteString(w, t.String())
 
@@ -236,7 +238,7 @@ func (t *runTranscript) result(s model.TurnStep) {
 	if s.Outcome != nil && *s.Outcome == string(events.CallMade) {
 		s.Outcome = nil
 	}
-	t.heading(s.At.Add(*cmp.Or(s.Took, new(time.Duration))), headline(&s))
+	t.heading(s.At.Add(time.Duration(*cmp.Or(s.Took, new(model.Elapsed)))), headline(&s))
 	t.lines("  "+margin, "  "+margin, textOrJSON(s.Output))
 	t.lines("  "+margin, "  "+margin, *cmp.Or(s.Error, new("")))
 }

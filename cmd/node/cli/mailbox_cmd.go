@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -26,13 +27,18 @@ retired: deleted, with its mail. The seat's memory stays.`,
 const mailboxFields = `handle agentId state pending oldestAge parked absentSince retiresAt refused retirementId retirementStep`
 
 type apiMailbox struct {
-	model.Mailbox
-	Pending   *int // the model has methods for these two
-	OldestAge *string
+	Handle         string             `json:"handle"`
+	AgentID        string             `json:"agentId"`
+	State          model.MailboxState `json:"state"`
+	Pending        *int               `json:"pending"`
+	OldestAge      *string            `json:"oldestAge"`
+	Parked         *int               `json:"parked"`
+	AbsentSince    *time.Time         `json:"absentSince"`
+	RetiresAt      *time.Time         `json:"retiresAt"`
+	Refused        *string            `json:"refused"`
+	RetirementID   *string            `json:"retirementId"`
+	RetirementStep *string            `json:"retirementStep"`
 }
-
-func (m *apiMailbox) UnmarshalJSON(b []byte) error { return unmarshalModel(b, m) }
-func (m apiMailbox) MarshalJSON() ([]byte, error)  { return marshalModel(m, mailboxFields) }
 
 // oldest shows how long mail has waited. Without a count the broker did not answer, and this is not known either.
 func (m apiMailbox) oldest() string {

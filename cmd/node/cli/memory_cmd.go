@@ -44,9 +44,6 @@ const memoryQuery = `query($handle: ID!, $kinds: [MemoryKind!], $conversation: S
 
 type memoryAsOf model.MemoryAsOf
 
-func (a *memoryAsOf) UnmarshalJSON(b []byte) error { return unmarshalModel(b, a) }
-func (a memoryAsOf) MarshalJSON() ([]byte, error)  { return marshalModel(a, "holder epoch position") }
-
 func (a memoryAsOf) String() string {
 	text := "answered by " + display.Text(a.Holder)
 	if a.Epoch != 0 { // a replay holds no seat
@@ -60,12 +57,7 @@ func (a memoryAsOf) String() string {
 
 type memoryRow struct {
 	model.MemoryRow
-	Content json.RawMessage // a union, kept as the node wrote it
-}
-
-func (r *memoryRow) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
-func (r memoryRow) MarshalJSON() ([]byte, error) {
-	return marshalModel(r, memoryRowFields+" content", "scope", "content")
+	Content json.RawMessage `json:"content,omitempty"` // a union, kept as the node wrote it
 }
 
 // origin says in a few words where the row comes from.

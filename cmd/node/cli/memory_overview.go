@@ -20,11 +20,6 @@ const memoryOverviewQuery = `query($first: Int) {
 
 const memorySizeFields = `handle holder rows { notes episodes people skills changedAt }`
 
-type memorySize model.MemorySize
-
-func (s *memorySize) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
-func (s memorySize) MarshalJSON() ([]byte, error)  { return marshalModel(s, memorySizeFields) }
-
 func warnSilent(cmd *cobra.Command, silent []*model.SilentHolder) {
 	for _, s := range silent {
 		warn(cmd, fmt.Sprintf("what the seats of node %s remember is unknown: %s", display.Text(s.Node), display.Text(s.Why)))
@@ -34,7 +29,7 @@ func warnSilent(cmd *cobra.Command, silent []*model.SilentHolder) {
 func (c *cli) memoryOverview(cmd *cobra.Command, limit int) error {
 	got, err := askNode[struct {
 		MemoryOverview struct {
-			client.Page[memorySize]
+			client.Page[model.MemorySize]
 			Silent []*model.SilentHolder
 		}
 	}](c, cmd, memoryOverviewQuery, map[string]any{"first": limit})
@@ -46,15 +41,15 @@ func (c *cli) memoryOverview(cmd *cobra.Command, limit int) error {
 	if page.PageInfo.HasNextPage {
 		warn(cmd, moreToShow)
 	}
-	return writeAsOf(c, cmd, listing[memorySize]{
+	return writeAsOf(c, cmd, listing[model.MemorySize]{
 		whole: struct {
 			AsOf   asOf                  `json:"asOf"`
-			Seats  []memorySize          `json:"seats"`
+			Seats  []model.MemorySize    `json:"seats"`
 			Silent []*model.SilentHolder `json:"silent"`
 		}{page.AsOf, page.Nodes(), page.Silent},
 		items:  page.Nodes(),
 		header: []string{"SEAT", "NODE", "NOTES", "TURNS", "PEOPLE", "SKILLS", "CHANGED"},
-		row: func(s memorySize) []string {
+		row: func(s model.MemorySize) []string {
 			row := []string{display.Text(s.Handle), given(s.Holder)}
 			if s.Rows == nil {
 				return append(row, unknown, unknown, unknown, unknown, unknown)

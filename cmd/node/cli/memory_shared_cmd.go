@@ -85,18 +85,13 @@ func (c *cli) writeShared(cmd *cobra.Command, s sharedSkills) error {
 
 const workFields = `turns tools ended asked`
 
-type work model.Work
-
-func (w *work) UnmarshalJSON(b []byte) error { return unmarshalModel(b, w) }
-func (w work) MarshalJSON() ([]byte, error)  { return marshalModel(w, workFields) }
-
 func (c *cli) recurringWork(cmd *cobra.Command, handle string) error {
 	if err := validName(handle); err != nil {
 		return err
 	}
 	type answer struct {
-		AsOf  memoryAsOf `json:"asOf"`
-		Works []work     `json:"works"`
+		AsOf  memoryAsOf   `json:"asOf"`
+		Works []model.Work `json:"works"`
 	}
 	got, err := askNode[struct{ RecurringWork answer }](c, cmd,
 		`query($handle: ID!) { recurringWork(handle: $handle) { `+memoryAsOfFields+` works { `+workFields+` } } }`, map[string]any{"handle": handle})
@@ -104,9 +99,9 @@ func (c *cli) recurringWork(cmd *cobra.Command, handle string) error {
 		return err
 	}
 	found := got.RecurringWork
-	return c.writeMemory(cmd, found.AsOf, listing[work]{
+	return c.writeMemory(cmd, found.AsOf, listing[model.Work]{
 		whole: found, items: found.Works, header: []string{"TIMES", "LAST", "TOOLS", "ASKED"},
-		row: func(w work) []string {
+		row: func(w model.Work) []string {
 			return []string{strconv.Itoa(len(w.Turns)), ago(w.Ended, c.now()), list(w.Tools), display.Text(w.Asked)}
 		},
 	})

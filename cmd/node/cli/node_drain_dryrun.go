@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/display"
 )
 
@@ -91,7 +92,7 @@ func explainWithout(cmd *cobra.Command, cl *client.Client, node string, seats []
 	for i, s := range seats { // handles are tokens: they need no quoting beyond the quotes
 		fmt.Fprintf(&b, ` s%d: explainPlacement(handle: "%s", without: [$node]) { %s }`, i, s.Handle, explanationFields)
 	}
-	got, err := ask[map[string]*explanation](cmd.Context(), cl, `query($node: ID!) {`+b.String()+` }`, map[string]any{"node": node})
+	got, err := ask[map[string]*model.PlacementExplanation](cmd.Context(), cl, `query($node: ID!) {`+b.String()+` }`, map[string]any{"node": node})
 	if err != nil {
 		return err
 	}

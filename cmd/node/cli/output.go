@@ -251,11 +251,11 @@ func humanISO(iso *string) string {
 }
 
 // lasted shows a duration, if there is one.
-func lasted(d *time.Duration) string {
+func lasted(d *model.Elapsed) string {
 	if d == nil {
 		return none
 	}
-	return human(*d)
+	return human(time.Duration(*d))
 }
 
 // human writes a duration with the two units that matter.

@@ -123,10 +123,10 @@ func unplaced(set ast.SelectionSet, into reflect.Type) (paths []string) {
 		case reflect.Map:
 			place.Type = into.Elem()
 		case reflect.Struct:
-			place, _ = fieldFor(reflect.VisibleFields(into), f.Alias)
+			place = fieldFor(into, f.Alias)
 		default:
 		}
-		if place.Type == nil {
+		if place.Type == nil || place.Type == reflect.TypeFor[unselected]() {
 			paths = append(paths, f.Alias)
 			continue
 		}
@@ -135,6 +135,19 @@ func unplaced(set ast.SelectionSet, into reflect.Type) (paths []string) {
 		}
 	}
 	return paths
+}
+
+// fieldFor finds the place of an API field in a struct, by its JSON tag or its name. It returns zero if there is none.
+func fieldFor(into reflect.Type, name string) reflect.StructField {
+	for _, f := range reflect.VisibleFields(into) {
+		tag, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		named := tag == name || strings.EqualFold(f.Name, name)
+		if f.IsExported() && !f.Anonymous && named {
+			return f
+		}
+	}
+
+	return reflect.StructField{}
 }
 
 // sampleNode checks each query and its variables against the schema, and answers with a value in every field.

@@ -33,17 +33,6 @@ const (
 // holderAwaited is for how long a turn waits for its seat to have a holder again. A failover takes less.
 const holderAwaited = 2 * time.Minute
 
-type apiRehearsalPlan struct {
-	model.RehearsalPlan
-	Problems []apiProblem
-}
-
-func (p *apiRehearsalPlan) UnmarshalJSON(b []byte) error { return unmarshalModel(b, p) }
-
-type apiRehearsal model.Rehearsal
-
-func (r *apiRehearsal) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
-
 // rehearsing is one run of rehearse on past turns.
 type rehearsing struct {
 	handle, file, conversation string
@@ -107,7 +96,7 @@ func (r *rehearsing) run(c *cli, cmd *cobra.Command) error {
 	if len(plan.Turns) == 0 && r.conversation != "" && !r.flagged {
 		return fmt.Errorf("no turn of the conversation %q is on record; tenure conversation ls lists the conversations", r.conversation)
 	}
-	report := newRehearsalReport(r.handle, plan.RehearsalPlan)
+	report := newRehearsalReport(r.handle, plan)
 	if len(plan.Turns) == 0 && r.flagged {
 		warn(cmd, "found no reply with a bad rating or a note; tenure conversation ls --flagged lists the conversations that have one")
 	} else {
@@ -123,7 +112,7 @@ func (r *rehearsing) run(c *cli, cmd *cobra.Command) error {
 	return errors.Join(interrupted, report.failure())
 }
 
-func (r *rehearsing) plan(c *cli, cmd *cobra.Command) (plan apiRehearsalPlan, err error) {
+func (r *rehearsing) plan(c *cli, cmd *cobra.Command) (plan model.RehearsalPlan, err error) {
 	var name string
 	if r.file != "" {
 		var doc []byte
@@ -139,7 +128,7 @@ func (r *rehearsing) plan(c *cli, cmd *cobra.Command) (plan apiRehearsalPlan, er
 	if r.conversation != "" {
 		variables["conversation"] = r.conversation
 	}
-	got, err := ask[struct{ RehearsalPlan apiRehearsalPlan }](cmd.Context(), r.node, rehearsalPlanQuery, variables)
+	got, err := ask[struct{ RehearsalPlan model.RehearsalPlan }](cmd.Context(), r.node, rehearsalPlanQuery, variables)
 	if err == nil && len(got.RehearsalPlan.Problems) > 0 {
 		err = badDocument(name, got.RehearsalPlan.Problems)
 	}
@@ -178,17 +167,17 @@ func (r *rehearsing) rehearseAll(cmd *cobra.Command, turns []rehearsedTurn, para
 }
 
 // rehearse asks until one turn is done. If its seat moves meanwhile, the next holder begins it anew.
-func (r *rehearsing) rehearse(ctx context.Context, eventID string) (apiRehearsal, error) {
+func (r *rehearsing) rehearse(ctx context.Context, eventID string) (model.Rehearsal, error) {
 	variables := map[string]any{"handle": r.handle, "eventId": eventID, "draft": r.draft, "liveReads": r.liveReads, "id": uuid.NewString()}
 	for answered := time.Now(); ; {
-		got, err := ask[struct{ RehearseTurn apiRehearsal }](ctx, r.node, rehearseTurnMutation, variables)
+		got, err := ask[struct{ RehearseTurn model.Rehearsal }](ctx, r.node, rehearseTurnMutation, variables)
 		switch {
 		case err == nil && got.RehearseTurn.State != model.RehearsalStateRunning:
 			return got.RehearseTurn, nil
 		case err == nil:
 			answered = time.Now()
 		case !holderMissing(err) || time.Since(answered) > holderAwaited || !retry.Sleep(ctx, time.Second):
-			return apiRehearsal{}, err
+			return model.Rehearsal{}, err
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/display"
@@ -19,29 +20,23 @@ const maxReplyCell = 40
 
 // rehearsedTurn is one line of the report.
 type rehearsedTurn struct {
-	model.PlannedTurn
+	EventID      string    `json:"eventId"`
+	Conversation *string   `json:"conversation"`
+	At           time.Time `json:"at"`
 	model.Rehearsal
 }
-
-func (t rehearsedTurn) MarshalJSON() ([]byte, error) {
-	return marshalModel(t, `eventId conversation at `+rehearsalFields)
-}
-
-type apiStepUsage model.StepUsage
-
-func (u apiStepUsage) MarshalJSON() ([]byte, error) { return marshalModel(u, estimateFields) }
 
 // rehearsalReport is what rehearse prints.
 type rehearsalReport struct {
 	Seat     string          `json:"seat"`
-	Estimate apiStepUsage    `json:"estimate"`
+	Estimate model.StepUsage `json:"estimate"`
 	Turns    []rehearsedTurn `json:"turns"`
 }
 
 func newRehearsalReport(handle string, plan model.RehearsalPlan) rehearsalReport {
-	r := rehearsalReport{Seat: handle, Estimate: apiStepUsage(*plan.Estimate), Turns: []rehearsedTurn{}}
+	r := rehearsalReport{Seat: handle, Estimate: *plan.Estimate, Turns: []rehearsedTurn{}}
 	for _, planned := range plan.Turns {
-		t := rehearsedTurn{*planned, model.Rehearsal{State: notRun, Approximate: []string{}}}
+		t := rehearsedTurn{planned.EventID, planned.Conversation, planned.At, model.Rehearsal{State: notRun, Approximate: []string{}}}
 		if planned.Skipped != nil {
 			t.State, t.Why = model.RehearsalStateSkipped, planned.Skipped
 		}
@@ -61,7 +56,8 @@ func (r rehearsalReport) count(state model.RehearsalState) (n int) {
 
 // forecast says what the rehearsal will cost, before it starts.
 func (r rehearsalReport) forecast() string {
-	n, estimate := r.count(notRun), model.StepUsage(r.Estimate)
+	n := r.count(notRun)
+	estimate := r.Estimate
 	switch {
 	case len(r.Turns) == 0:
 		return "there is no such turn on record; tenure turn ls lists a seat's turns"

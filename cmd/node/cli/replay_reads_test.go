@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/exitcode"
 )
 
@@ -124,7 +125,7 @@ func TestTurnExplainGolden(t *testing.T) {
 	const golden = "../../../testdata/histories/shop.explained.txt"
 	tenure := replayOf(t, shopHistory)
 	_, listed, _ := tenure("turn ls --limit 500 -o json")
-	var all struct{ Attempts []attempt }
+	var all struct{ Attempts []model.Attempt }
 	if err := json.Unmarshal([]byte(listed), &all); err != nil || len(all.Attempts) == 0 {
 		t.Fatalf("%v: %s", err, listed)
 	}

@@ -29,10 +29,12 @@ const sagasQuery = `query($kind: SagaKind, $open: Boolean, $handle: ID, $first: 
   sagas(kind: $kind, open: $open, handle: $handle, first: $first) { ` + asOfFields + ` edges { node { ` + sagaFields + ` } } pageInfo { hasNextPage endCursor } }
 }`
 
-type apiSaga model.Saga
-
-func (s *apiSaga) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
-func (s apiSaga) MarshalJSON() ([]byte, error)  { return marshalModel(s, sagaFields) }
+type apiSaga struct {
+	model.Saga
+	FromOwner       unselected `json:"fromOwner,omitzero"`
+	ToOwner         unselected `json:"toOwner,omitzero"`
+	StartedPosition unselected `json:"startedPosition,omitzero"`
+}
 
 // ended is the saga's outcome, with its cause or what holds it.
 func (s apiSaga) ended() string {

@@ -33,11 +33,6 @@ const schedulesQuery = `query($after: String) {
 
 const scheduleFields = `handle name next lastDue lastOutcome`
 
-type scheduleRow model.SeatSchedule
-
-func (r *scheduleRow) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
-func (r scheduleRow) MarshalJSON() ([]byte, error)  { return marshalModel(r, scheduleFields) }
-
 func (c *cli) scheduleListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "ls",
@@ -48,17 +43,19 @@ was still waiting or running).`,
 		Example: "  tenure schedule ls\n  tenure schedule ls -o jsonl",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			rows := []scheduleRow{}
+			rows := []model.SeatSchedule{}
 			for page := (client.PageInfo{HasNextPage: true}); page.HasNextPage; {
-				got, err := askNode[struct{ Schedules client.Page[scheduleRow] }](c, cmd, schedulesQuery, map[string]any{"after": page.EndCursor})
+				got, err := askNode[struct {
+					Schedules client.Page[model.SeatSchedule]
+				}](c, cmd, schedulesQuery, map[string]any{"after": page.EndCursor})
 				if err != nil {
 					return err
 				}
 				rows, page = append(rows, got.Schedules.Nodes()...), got.Schedules.PageInfo
 			}
-			return listing[scheduleRow]{
+			return listing[model.SeatSchedule]{
 				whole: map[string]any{"schedules": rows}, items: rows, header: []string{"SEAT", "NAME", "NEXT", "LAST DUE", "LAST OUTCOME"},
-				row: func(r scheduleRow) []string {
+				row: func(r model.SeatSchedule) []string {
 					return []string{display.Text(r.Handle), display.Text(r.Name), wallTime(&r.Next), wallTime(r.LastDue), given(r.LastOutcome)}
 				},
 			}.write(c.output(cmd))

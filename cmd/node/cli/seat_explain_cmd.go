@@ -12,17 +12,12 @@ import (
 
 const explanationFields = `handle verdict holder group eligible rules why`
 
-type explanation model.PlacementExplanation
-
-func (x *explanation) UnmarshalJSON(b []byte) error { return unmarshalModel(b, x) }
-func (x explanation) MarshalJSON() ([]byte, error)  { return marshalModel(x, explanationFields) }
-
 const explainQuery = `query($handle: ID!, $without: [ID!]) { ` + asOfFields + ` explanation: explainPlacement(handle: $handle, without: $without) { ` + explanationFields + ` }
   seat(handle: $handle) { budgetWait pause { ` + pauseFields + ` } ` + client.LastErrorFields + ` ` + client.LoadFields + ` } }`
 
 type explained struct {
-	AsOf        asOf         `json:"asOf"`
-	Explanation *explanation `json:"explanation"`
+	AsOf        asOf                        `json:"asOf"`
+	Explanation *model.PlacementExplanation `json:"explanation"`
 	Seat        *struct {
 		Pause      *pause           `json:"pause"`
 		Error      client.LastError `json:"lastError"`

@@ -98,17 +98,21 @@ func whoHeld(ctx context.Context, cl *client.Client, handle string, at *moment) 
 	at.into(variables)
 	answer, err := ask[struct {
 		heldThen
-		Holding heldThen
+		Holding struct {
+			heldThen
+			Tenure *model.Tenure `json:"tenure"` // with its lapse
+		}
 	}](ctx, cl, holdingQuery, variables)
 	if err != nil {
 		return heldThen{}, err
 	}
 
-	got := answer.Holding
+	got := answer.Holding.heldThen
 	got.AsOf = answer.AsOf
 	got.Seat = answer.Seat
-	if got.Tenure != nil {
-		got.Lapse = got.Tenure.Lapse
+	if t := answer.Holding.Tenure; t != nil {
+		got.Tenure = &apiTenure{Tenure: *t}
+		got.Lapse = t.Lapse
 	}
 	if at.value == nil {
 		at.value = map[string]any{"position": got.AsOf.Position}

@@ -71,7 +71,7 @@ func stepsOfTurn(attempts []attemptRecord) (all []events.TurnStep, whole bool) {
 			kind := events.StepKind(s.Kind)
 			resumed = resumed || kind == events.StepResumed
 			if i == len(attempts)-1 || kind == events.StepCall || kind == events.StepAnswer {
-				own = append(own, recordedStep(s))
+				own = append(own, recordedStep(&s.TurnStep))
 			}
 		}
 		all = append(own, all...)

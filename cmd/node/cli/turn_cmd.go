@@ -40,14 +40,8 @@ const (
 }`
 )
 
-// attempt is an attempt at a turn as the API has it.
-type attempt model.Attempt
-
-func (a *attempt) UnmarshalJSON(b []byte) error { return unmarshalModel(b, a) }
-func (a attempt) MarshalJSON() ([]byte, error)  { return marshalModel(a, attemptFields) }
-
 type attemptPage struct {
-	client.Page[attempt]
+	client.Page[model.Attempt]
 	RecordsBegin *time.Time `json:"recordsBegin"`
 }
 
@@ -97,7 +91,7 @@ go by the end of an attempt, or by its last step if it has no end.`,
 }
 
 func (c *cli) listAttempts(cmd *cobra.Command, query string, variables map[string]any, limit int) error {
-	all := []attempt{}
+	all := []model.Attempt{}
 	for more := true; more && len(all) < limit; {
 		variables["first"] = limit - len(all)
 		got, err := askNode[struct{ Attempts attemptPage }](c, cmd, query, variables)
@@ -109,7 +103,7 @@ func (c *cli) listAttempts(cmd *cobra.Command, query string, variables map[strin
 		}
 
 		for _, e := range got.Attempts.Edges {
-			if !slices.ContainsFunc(all, func(a attempt) bool { return a.Run == e.Node.Run }) {
+			if !slices.ContainsFunc(all, func(a model.Attempt) bool { return a.Run == e.Node.Run }) {
 				all = append(all, e.Node)
 			}
 		}
@@ -119,13 +113,13 @@ func (c *cli) listAttempts(cmd *cobra.Command, query string, variables map[strin
 			}
 		}
 	}
-	if slices.ContainsFunc(all, func(a attempt) bool { return a.Outcome == nil }) {
+	if slices.ContainsFunc(all, func(a model.Attempt) bool { return a.Outcome == nil }) {
 		warn(cmd, meansUnended)
 	}
-	return listing[attempt]{
+	return listing[model.Attempt]{
 		whole: map[string]any{"attempts": all}, items: all,
 		header: []string{"BEGAN", "SEAT", "MAIL", "ATTEMPT", "OUTCOME", "TOOK", "STEPS", "CONVERSATION", "ERROR"},
-		row: func(a attempt) []string {
+		row: func(a model.Attempt) []string {
 			return []string{
 				ago(&a.Began, c.now()), display.Text(a.Handle), list(a.EventIds), strconv.Itoa(a.Number), known(a.Outcome), lasted(a.Took),
 				strconv.Itoa(a.StepCount), given(a.Conversation), brief(*cmp.Or(a.Error, new(none))),

@@ -26,11 +26,18 @@ const recordFields = `attempt { ` + attemptFields + ` }
 
 const turnRecordQuery = `query($handle: ID!, $id: ID!) { turnRecord(handle: $handle, eventId: $id) { ` + recordFields + ` } }`
 
-type attemptRecord model.AttemptRecord
+type attemptRecord struct {
+	Attempt      *model.Attempt `json:"attempt"`
+	Steps        []attemptStep  `json:"steps"`
+	MissingSteps int            `json:"missingSteps"`
+	TraceID      *string        `json:"traceId,omitempty"`
+	Version      *string        `json:"version,omitempty"`
+}
 
-func (r *attemptRecord) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
-func (r attemptRecord) MarshalJSON() ([]byte, error) {
-	return marshalModel(r, recordFields, "rule", "traceId", "version")
+type attemptStep struct {
+	model.TurnStep
+	Attempt unselected `json:"attempt,omitzero"`
+	CallID  unselected `json:"callId,omitzero"`
 }
 
 func (c *cli) turnShowCommand() *cobra.Command {
@@ -102,8 +109,8 @@ func (p *recordPage) attempt(r attemptRecord) {
 	}
 
 	for _, s := range r.Steps {
-		fmt.Fprintf(p, "%4d  %s\n", s.Number, strings.Join(headline(s), "  "))
-		if p.passages(s) {
+		fmt.Fprintf(p, "%4d  %s\n", s.Number, strings.Join(headline(&s.TurnStep), "  "))
+		if p.passages(&s.TurnStep) {
 			continue
 		}
 		input, output := "arguments", "result"

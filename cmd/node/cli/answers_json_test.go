@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/seat-tenure/tenure/graph/model"
 )
 
 // What a command has read from the API, it writes again as the API has it.
@@ -24,10 +26,10 @@ func TestModelsKeepTheJSONOfTheAPI(t *testing.T) {
 		"nulls, durations and the enum of a newer node": {new(apiSaga), saga, saga},
 		"large numbers and raw JSON":                    {new(completion), done + `,"erased":true}`, done + `,"erased":true}`},
 		"an optional field that is zero":                {new(completion), done + `,"erased":false}`, done + `}`},
-		"lists of objects":                              {new(apiEstate), nested, nested},
+		"lists of objects":                              {new(model.Estate), nested, nested},
 		"a duration of weeks and more":                  {new(apiSaga), long, long},
 		"a field that hides the model's":                {new(sharedSkills), shared, shared},
-		"missing and unknown fields":                    {new(work), `{"other":1,"asked":"a"}`, `{"turns":null,"tools":null,"ended":null,"asked":"a"}`},
+		"missing and unknown fields":                    {new(model.Work), `{"other":1,"asked":"a"}`, `{"turns":null,"tools":null,"ended":null,"asked":"a"}`},
 	} {
 		var got strings.Builder
 		if err := json.Unmarshal([]byte(c.read), c.into); err != nil {
@@ -41,20 +43,8 @@ func TestModelsKeepTheJSONOfTheAPI(t *testing.T) {
 
 func TestModelsRejectOtherJSON(t *testing.T) {
 	for _, text := range []string{`[]`, `{"epoch":1}`, `{"epoch":"x"}`, `{"took":"soon"}`, `{"eventIds":{}}`, `{"eventIds":[1]}`, `{"usage":{"usd":""}}`, `{"began":1}`} {
-		if err := json.Unmarshal([]byte(text), new(attempt)); err == nil {
+		if err := json.Unmarshal([]byte(text), new(model.Attempt)); err == nil {
 			t.Errorf("%s was read as an attempt", text)
 		}
-	}
-}
-
-func TestSelectionsOfModels(t *testing.T) {
-	type inner struct{ A, B *inner }
-	v := struct{ List []inner }{[]inner{{A: &inner{}}}}
-	got, err := marshalModel(v, "list { a { b } b }")
-	if want := `{"list":[{"a":{"b":null},"b":null}]}`; err != nil || string(got) != want {
-		t.Errorf("got %s (%v), want %s", got, err, want)
-	}
-	if got, err := marshalModel(v, "list { c }"); err == nil {
-		t.Errorf("a field without a place was written: %s", got)
 	}
 }
