@@ -6,8 +6,11 @@ import (
 
 	"github.com/99designs/gqlgen/graphql"
 
+	"github.com/seat-tenure/tenure/aggregates/identity"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/mail/intake"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
 )
 
 // NewKeeping is New with another bound to the bytes of requests under way, and to those of large answers that callers
@@ -40,6 +43,11 @@ func FlaggedMail(ctx context.Context, deps Deps, handle string) ([]string, error
 // FlagsOf returns the flags of a conversation, whatever its mailbox is called.
 func FlagsOf(ctx context.Context, deps Deps, handle, key string) ([]*model.Flag, error) {
 	return conversationResolver{newAPI(deps).resolver}.Flags(ctx, &model.ConversationStatus{Handle: handle, Conversation: &key})
+}
+
+// MarksOf returns the marks of a job, as a person with the access decide reads them.
+func MarksOf(ctx context.Context, deps Deps, j job.Record) ([]outcome.Mark, error) {
+	return deps.jobReader(identity.OfPerson("ada", identity.Decide), deps.Views.View).Marks(ctx, j)
 }
 
 // ApplyError is what the caller of a failed apply is told.

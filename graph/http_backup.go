@@ -20,11 +20,8 @@ func (a *api) backup(w http.ResponseWriter, r *http.Request) {
 	}
 	// net/http notices a caller who leaves only once the body has ended.
 	_, _ = io.Copy(io.Discard, io.LimitReader(r.Body, small))
-	ctx, cancel := untilStopping(r.Context())
-	defer cancel()
-	leave, err := a.exports.enter(ctx)
-	if err != nil {
-		a.fail(w, r, err)
+	ctx, leave := a.takePlace(w, r, a.exports)
+	if leave == nil {
 		return
 	}
 	defer leave()

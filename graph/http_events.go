@@ -50,15 +50,12 @@ func (a *api) events(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, r, err)
 		return
 	}
-	ctx, cancel := untilStopping(r.Context())
-	defer cancel()
 	places, stream := a.exports, a.export
 	if want.follow {
 		places, stream = a.followers, a.follow
 	}
-	leave, err := places.enter(ctx)
-	if err != nil {
-		a.fail(w, r, err)
+	ctx, leave := a.takePlace(w, r, places)
+	if leave == nil {
 		return
 	}
 	defer leave()

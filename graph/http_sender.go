@@ -29,11 +29,8 @@ func (a *api) exportSender(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, r, err)
 		return
 	}
-	ctx, cancel := untilStopping(r.Context())
-	defer cancel()
-	leave, err := a.exports.enter(ctx)
-	if err != nil {
-		a.fail(w, r, err)
+	ctx, leave := a.takePlace(w, r, a.exports)
+	if leave == nil {
 		return
 	}
 	defer leave()

@@ -20,14 +20,12 @@ const mediaStream = "text/event-stream"
 // stream answers a subscription with server-sent events. gqlgen's own transport would wait for slow
 // clients for ever, and loses the error that ends a subscription.
 func (a *api) stream(w http.ResponseWriter, r *http.Request, op *graphql.OperationContext) {
-	leave, err := a.sockets.enter(r.Context())
-	if err != nil {
-		a.fail(w, r, err)
+	ctx, leave := a.takePlace(w, r, a.sockets)
+	if leave == nil {
 		return
 	}
 	defer leave()
-	ctx, cancel := untilStopping(r.Context())
-	defer cancel()
+	ctx, cancel := context.WithCancel(ctx)
 	var ended atomic.Pointer[gqlerror.Error]
 	ctx = context.WithValue(graphql.StartOperationTrace(ctx), endedKey{}, ended.Store)
 	next, ctx := a.exec.DispatchOperation(ctx, op)

@@ -1,35 +1,15 @@
 package graph
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/aggregates/job"
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/job/jobinfo"
 	"github.com/seat-tenure/tenure/internal/mail/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
-
-// MarkTexts returns the texts of each job's marks, as a person with the access decide reads them. Of d it uses Views, Host,
-// Company, Inboxes and Jobs.
-func MarkTexts(ctx context.Context, d Deps, person string, jobs []events.JobRecorded) (texts [][]string, failed error) {
-	err := d.withReading(ctx, func(ctx context.Context, r *reading) {
-		texts, failed = d.jobReader(identity.OfPerson(person, identity.Decide), r.read).MarkTexts(ctx, jobs)
-	})
-	return texts, cmp.Or(err, failed)
-}
-
-// JobBackground returns what led to a job that waits, as a person with the access decide may see it. Of d it uses Views,
-// Host, Jobs and Records.
-func JobBackground(ctx context.Context, d Deps, person string, j events.JobRecorded) (b job.Background, failed error) {
-	err := d.withReading(ctx, func(ctx context.Context, r *reading) {
-		b, failed = d.jobReader(identity.OfPerson(person, identity.Decide), r.read).Background(ctx, j)
-	})
-	return b, cmp.Or(err, failed)
-}
 
 func (d *Deps) jobReader(who identity.Principal, view func(context.Context, func(projections.Reader) error) error) *jobinfo.Reader {
 	r := &jobinfo.Reader{Who: who, View: view, Jobs: d.Jobs, Records: d.Records, Memories: d.Memories}

@@ -2,14 +2,12 @@ package graph_test
 
 import (
 	"context"
-	"errors"
 	"testing"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	"github.com/seat-tenure/tenure/projections"
 )
 
 // staleJobs lists two approvals that wait with one call. Reading one fails with err.
@@ -34,26 +32,9 @@ func TestAnErasedJobIsNotSaidToWait(t *testing.T) {
 	for err, want := range map[error]int{nil: 1, events.ErrUnavailable: 1, errcode.New(errcode.UnknownJob, "it is gone"): 0} {
 		deps := acme(t).deps(t)
 		deps.Jobs = staleJobs{err: err}
-		texts, failed := graph.MarkTexts(t.Context(), deps, "ada", []job.Record{waitingApproval("new")})
-		if failed != nil || len(texts[0]) != want {
-			t.Errorf("reading the other job gives %v, and the marks are %q, with %v", err, texts, failed)
+		marks, failed := graph.MarksOf(t.Context(), deps, waitingApproval("new"))
+		if failed != nil || len(marks) != want {
+			t.Errorf("reading the other job gives %v, and the marks are %+v, with %v", err, marks, failed)
 		}
-	}
-}
-
-// brokenViews has no snapshot.
-type brokenViews struct{ graph.Views }
-
-func (brokenViews) View(context.Context, func(projections.Reader) error) error {
-	return events.ErrUnavailable
-}
-
-func TestMarksAndBackgroundFailWithTheirView(t *testing.T) {
-	deps, j := graph.Deps{Views: brokenViews{}, Jobs: staleJobs{}}, waitingApproval("new")
-	if _, err := graph.MarkTexts(t.Context(), deps, "ada", []job.Record{j}); !errors.Is(err, events.ErrUnavailable) {
-		t.Errorf("the marks: %v", err)
-	}
-	if _, err := graph.JobBackground(t.Context(), deps, "ada", j); !errors.Is(err, events.ErrUnavailable) {
-		t.Errorf("the background: %v", err)
 	}
 }

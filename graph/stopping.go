@@ -3,6 +3,7 @@ package graph
 import (
 	"context"
 	"errors"
+	"net/http"
 )
 
 // errStopping is why requests that wait end when the node stops.
@@ -14,6 +15,23 @@ type stoppingKey struct{}
 // stop is done then. Requests that do not wait go on until they are answered.
 func withStopping(ctx, stop context.Context) context.Context {
 	return context.WithValue(ctx, stoppingKey{}, stop)
+}
+
+// takePlace takes one of the places of q for a request that lasts, and returns its context, which ends when the node
+// stops. If there is no place, it answers the request, and leave is nil.
+func (a *api) takePlace(w http.ResponseWriter, r *http.Request, q *quota) (_ context.Context, leave func()) {
+	release, err := q.enter(r.Context())
+	if err != nil {
+		a.fail(w, r, err)
+		return nil, nil
+	}
+
+	ctx, cancel := untilStopping(r.Context())
+
+	return ctx, func() {
+		cancel()
+		release()
+	}
 }
 
 // untilStopping is ctx, ended with errStopping when the node stops.

@@ -53,14 +53,11 @@ func (a *api) transcript(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, r, err)
 		return
 	}
-	leave, err := a.followers.enter(r.Context())
-	if err != nil {
-		a.fail(w, r, err)
+	ctx, leave := a.takePlace(w, r, a.followers)
+	if leave == nil {
 		return
 	}
 	defer leave()
-	ctx, cancel := untilStopping(r.Context())
-	defer cancel()
 	conn := http.NewResponseController(w)
 	begun := false
 	err = a.deps.Transcripts.Read(ctx, handle, follow, func(entries []TranscriptEntry) error {

@@ -120,21 +120,22 @@ func (s server) withinRequest(next mcp.MethodHandler) mcp.MethodHandler {
 	}
 }
 
-// failure is a result that the model is to see as an error.
-type failure interface{ failed() bool }
-
 // add adds a tool, whose errors are shown as the API shows them.
 func add[A any](s server, name, does string, hints mcp.ToolAnnotations, call func(context.Context, A) (any, error)) {
+	addFallible(s, name, does, hints, call, func(any) bool { return false })
+}
+
+// addFallible is add for a tool with results that the model is to see as errors: those for which failed is true.
+func addFallible[A, R any](s server, name, does string, hints mcp.ToolAnnotations, call func(context.Context, A) (R, error), failed func(R) bool) {
 	mcp.AddTool(s.Server, &mcp.Tool{Name: name, Description: does, Annotations: &hints}, func(ctx context.Context, _ *mcp.CallToolRequest, args A) (*mcp.CallToolResult, any, error) {
 		out, err := call(ctx, args)
 		if err != nil {
 			return nil, nil, s.node.Explain(ctx, err)
 		}
-		f, canFail := out.(failure)
 
 		// The SDK would leave the structured result out of a failure.
 		return &mcp.CallToolResult{
-			Content: []mcp.Content{&mcp.TextContent{Text: string(adapter.JSON(out))}}, StructuredContent: out, IsError: canFail && f.failed(),
+			Content: []mcp.Content{&mcp.TextContent{Text: string(adapter.JSON(out))}}, StructuredContent: out, IsError: failed(out),
 		}, out, nil
 	})
 }

@@ -68,12 +68,12 @@ func (w work) failed() bool {
 
 func (s server) addSending() {
 	add(s, "list_seats", "Lists the seats to which you can write.", reads(), s.listSeats)
-	add(s, "send_message", "Sends a message to a seat, and waits for its reply. If the status is running or waiting_for_person, "+
-		"do not send it again: call get_result with the id.", mcp.ToolAnnotations{}, s.send)
+	addFallible(s, "send_message", "Sends a message to a seat, and waits for its reply. If the status is running or waiting_for_person, "+
+		"do not send it again: call get_result with the id.", mcp.ToolAnnotations{}, s.send, work.failed)
 }
 
 func (s server) addResults() {
-	add(s, "get_result", "Waits for the reply to an earlier message. Replies are kept for 7 days.", reads(), s.result)
+	addFallible(s, "get_result", "Waits for the reply to an earlier message. Replies are kept for 7 days.", reads(), s.result, work.failed)
 }
 
 func (s server) listSeats(ctx context.Context, _ struct{}) (any, error) {
@@ -89,34 +89,34 @@ func (s server) listSeats(ctx context.Context, _ struct{}) (any, error) {
 	return map[string]any{"seats": seats}, err
 }
 
-func (s server) send(ctx context.Context, a sendArgs) (any, error) {
+func (s server) send(ctx context.Context, a sendArgs) (work, error) {
 	mail := events.Mail{
 		Handle: a.Seat, ID: cmp.Or(a.ID, uuid.NewString()), Type: events.TaskAssigned, Conversation: a.Conversation,
 		Data: adapter.JSON(map[string]string{"text": a.Text}),
 	}
 	if strings.TrimSpace(a.Text) == "" {
-		return nil, &intake.InvalidError{Field: "text", Problem: "it is empty"}
+		return work{}, &intake.InvalidError{Field: "text", Problem: "it is empty"}
 	}
 	if user, _ := ctx.Value(userKey{}).(string); user != "" {
 		if err := intake.Line(headerUser, user, intake.MaxText-len(intake.ChatSender)); err != nil {
-			return nil, err
+			return work{}, err
 		}
 		mail.Sender = intake.ChatSender + user
 	}
 	leave, err := s.node.Enter(ctx, a.Seat)
 	if err != nil {
-		return nil, err
+		return work{}, err
 	}
 	defer leave()
 	if err := s.node.Send(ctx, mail, nil); err != nil {
-		return nil, err
+		return work{}, err
 	}
 
 	ref := intake.RefOf(s.node.Caller(ctx), mail)
 	ref.Stored = true
 	w, err := s.follow(ctx, a.waitArgs, ref)
 	if errors.Is(err, intake.ErrIDInUse) {
-		return nil, err
+		return work{}, err
 	}
 	if err != nil { // an error would make the caller send it again
 		w.Status, w.Note = statusRunning, fmt.Sprintf("The seat has the message, but the wait has ended: %v. Call get_result with this id.", s.node.Explain(ctx, err))
@@ -124,13 +124,13 @@ func (s server) send(ctx context.Context, a sendArgs) (any, error) {
 	return w, nil
 }
 
-func (s server) result(ctx context.Context, a resultArgs) (any, error) {
+func (s server) result(ctx context.Context, a resultArgs) (work, error) {
 	if err := intake.Line("id", a.ID, events.MaxMailID); err != nil {
-		return nil, err
+		return work{}, err
 	}
 	leave, err := s.node.Enter(ctx, a.Seat)
 	if err != nil {
-		return nil, err
+		return work{}, err
 	}
 	defer leave()
 	w, err := s.follow(ctx, a.waitArgs, intake.Ref{Handle: a.Seat, ID: a.ID})

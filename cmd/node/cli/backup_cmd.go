@@ -62,7 +62,7 @@ it has written is not a backup, so check its exit code (set -o pipefail).`,
 				return c.pipeBackup(cmd)
 			}
 			var f *backup.File
-			if err := replaceFile(file, func(w io.Writer) (err error) {
+			if err := replaceFile(file, func(w *os.File) (err error) {
 				f, err = c.takeBackup(cmd, w)
 				return err
 			}); err != nil {

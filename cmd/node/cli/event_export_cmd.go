@@ -114,7 +114,7 @@ func writeExport(cmd *cobra.Command, file string, write func(io.Writer) (exporte
 		err = receive(verbatim(cmd.OutOrStdout()))
 	} else {
 		name = file
-		err = replaceFile(file, receive) // before the node is asked to collect anything
+		err = replaceFile(file, func(f *os.File) error { return receive(f) }) // before the node is asked to collect anything
 	}
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func copyExport(w io.Writer, r io.Reader) (exported, error) {
 
 // replaceFile puts what write writes under a name, or leaves the name as it was.
 // It is durable when it returns nil. It writes to a device or a pipe instead of replacing it.
-func replaceFile(name string, write func(io.Writer) error) error {
+func replaceFile(name string, write func(*os.File) error) error {
 	there, err := os.Stat(name)
 	if link, _ := os.Readlink(name); err != nil && link != "" {
 		return fmt.Errorf("%s is a link to %s, which is not there; create that file or remove the link", name, link)

@@ -25,7 +25,7 @@ func TestExportReplacesFilesOnly(t *testing.T) {
 		read <- string(got)
 	}()
 	for _, name := range []string{link, pipe} {
-		if err := replaceFile(name, func(w io.Writer) error { _, err := io.WriteString(w, "new"); return err }); err != nil {
+		if err := replaceFile(name, func(w *os.File) error { _, err := io.WriteString(w, "new"); return err }); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

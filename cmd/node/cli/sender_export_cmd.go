@@ -47,7 +47,7 @@ func (c *cli) exportSender(cmd *cobra.Command, id, file string) error {
 		return err
 	}
 	var summary finder.Summary
-	err = replaceFile(file, func(w io.Writer) error {
+	err = replaceFile(file, func(w *os.File) error {
 		body, err := cl.ExportSender(cmd.Context(), id)
 		if err != nil {
 			return err
@@ -57,7 +57,7 @@ func (c *cli) exportSender(cmd *cobra.Command, id, file string) error {
 		if err != nil {
 			return err
 		}
-		summary, err = readSummary(w.(io.ReaderAt), size) // w is the temporary file
+		summary, err = readSummary(w, size)
 		if err != nil {
 			return fmt.Errorf("the answer is not a whole archive, so nothing was written; export again: %w", err)
 		}
