@@ -91,13 +91,11 @@ func broken(old, now *ast.Schema) []string {
 	return lost
 }
 
-// TestSchemaOnlyGrows holds the schema against those that were released: what
-// clients use of them stays. After a release, add a copy of schema.graphql.
+// TestSchemaOnlyGrows holds the schema against that of the newest release, which contains those of all earlier ones: what
+// clients use of it stays. After a release, copy schema.graphql over released.graphql.
 func TestSchemaOnlyGrows(t *testing.T) {
-	for _, release := range []string{"released", "b510d6b4", "630c4d3c", "bbfdbda0", "552f964a", "1d0bff9f", "6bd25686"} {
-		for _, lost := range broken(load(t, "../testdata/schema/"+release+".graphql"), load(t, "../schema.graphql")) {
-			t.Errorf("%s: %s", release, lost)
-		}
+	for _, lost := range broken(load(t, "../testdata/schema/released.graphql"), load(t, "../schema.graphql")) {
+		t.Error(lost)
 	}
 }
 

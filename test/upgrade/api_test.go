@@ -21,8 +21,8 @@ func readFile(t *testing.T, file string) string {
 
 // Package graph holds the schema against a copy, so that it needs no history. This checks the copy.
 func TestSchemaCopy(t *testing.T) {
-	eachRelease(t, func(t *testing.T, release build) {
-		must(t, root, "cmp", "testdata/schema/"+string(release)+".graphql", release.dir()+"/schema.graphql")
+	eachOf(t, []build{newestRelease}, func(t *testing.T, release build) {
+		must(t, root, "cmp", "testdata/schema/released.graphql", release.dir()+"/schema.graphql")
 	})
 }
 
