@@ -49,14 +49,14 @@ func (m mutationResolver) MarkAlarmSeen(ctx context.Context, id string) (bool, e
 		return false, err
 	}
 
-	return true, m.deps.Hooks.Alarms.MarkSeen(ctx, id, actorOf(ctx))
+	return true, m.deps.Alarms.MarkSeen(ctx, id, actorOf(ctx))
 }
 
 func (d *Deps) alarms(ctx context.Context) ([]alarm.Alarm, error) {
-	if d.Hooks.Alarms == nil {
+	if d.Alarms == nil {
 		return nil, model.Unavailablef("only running nodes know the alarms")
 	}
-	all, err := d.Hooks.Alarms.List(ctx)
+	all, err := d.Alarms.List(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -83,11 +83,11 @@ const maxChanges = 1000
 
 // review says what a document would do to the running fleet, or returns nil if this API cannot ask nodes.
 func (m mutationResolver) review(ctx context.Context, document string, over uint64, beforeWait func()) *model.ApplyReview {
-	if m.deps.Hooks.ReviewCompany == nil {
+	if m.deps.ReviewCompany == nil {
 		return nil
 	}
 
-	report := m.deps.Hooks.ReviewCompany(ctx, actorOf(ctx), []byte(document), over, beforeWait)
+	report := m.deps.ReviewCompany(ctx, actorOf(ctx), []byte(document), over, beforeWait)
 	out := &model.ApplyReview{
 		ChangeCount: len(report.Changes),
 		Stops:       shownProblems(report.Stops),

@@ -47,10 +47,10 @@ func (f fleetResolver) Backup(ctx context.Context, _ *model.Fleet) (*model.Backu
 
 // TokenFiles compares the nodes' files of tokens.
 func (f fleetResolver) TokenFiles(ctx context.Context, _ *model.Fleet) (*model.TokenFiles, error) {
-	if f.deps.Hooks.CompareTokens == nil {
+	if f.deps.CompareTokens == nil {
 		return nil, nil
 	}
-	c, err := f.deps.Hooks.CompareTokens(ctx)
+	c, err := f.deps.CompareTokens(ctx)
 	if err != nil {
 		return nil, err
 	}

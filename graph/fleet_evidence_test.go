@@ -27,7 +27,7 @@ func TestArchiveOfTheFleet(t *testing.T) {
 		w.company.Archive = &company.ArchiveSpec{}
 		c.seal.Chapter = "c"
 		deps := w.deps(t)
-		deps.Hooks.LastOfFleet = func(_ context.Context, subject string) (events.Message, error) {
+		deps.LastOfFleet = func(_ context.Context, subject string) (events.Message, error) {
 			if m := stored(t, events.StreamFleet, 99, c.seal); m.Subject == subject {
 				return m, c.err
 			}

@@ -22,14 +22,14 @@ type previewSource interface {
 func Intake(d Deps) *intake.Intake {
 	in := &intake.Intake{
 		Self: d.Self, Subjects: d.Subjects, Company: d.Company, Mail: d.Mail, Completions: d.Completions, Events: d.Events,
-		Ledger: d.Hooks.Ledger, Jobs: d.Jobs, Previews: d.Previews, Resent: d.maybeResent,
+		Ledger: d.Ledger, Jobs: d.Jobs, Previews: d.Previews, Resent: d.maybeResent,
 		View: func(ctx context.Context, fn func(projections.Reader) error) error { return d.Views.View(ctx, fn) },
 	}
 	if d.Blocks != nil {
 		in.Blocked = d.Blocks.Has
 	}
-	if d.Hooks.NextMail != nil {
-		in.IDs = intake.NewIDs(d.Subjects, d.Hooks.NextMail)
+	if d.NextMail != nil {
+		in.IDs = intake.NewIDs(d.Subjects, d.NextMail)
 	}
 
 	return in
@@ -65,7 +65,7 @@ func intakeError(err error) error {
 
 // maybeResent implements Intake.Resent. Only a running node has a ledger to ask, and mail that may still come.
 func (d *Deps) maybeResent(ctx context.Context, p projections.Parked) bool {
-	return d.Hooks.Ledger != nil && intake.MaybeResent(d.Hooks.Ledger, d.mailAfter)(ctx, p)
+	return d.Ledger != nil && intake.MaybeResent(d.Ledger, d.mailAfter)(ctx, p)
 }
 
 // mailAfter implements intake.Inbox.

@@ -207,14 +207,14 @@ func (r *reading) readFenced(ctx context.Context, t projections.Tenure, e *lease
 // lastRenewal returns the stamp of the last renewal of a tenure that has ended, or zero if none is kept. Later tenures
 // renew on the same subject, so it bisects.
 func (d *Deps) lastRenewal(ctx context.Context, t projections.Tenure) (stamp time.Time, _ error) {
-	if d.Hooks.NextOfFleet == nil {
+	if d.NextOfFleet == nil {
 		return stamp, nil
 	}
 	low := t.Claimed
 	high := t.Ended.Position
 
 	for from := low; low < high; from = low + (high-low)/2 { // mostly the first read shows that all are pruned
-		switch m, err := d.Hooks.NextOfFleet(ctx, d.Subjects.Renewal(events.SeatLease(t.Handle)), from); {
+		switch m, err := d.NextOfFleet(ctx, d.Subjects.Renewal(events.SeatLease(t.Handle)), from); {
 		case errors.Is(err, events.ErrNotFound), err == nil && m.Seq >= high:
 			high = from
 		case err != nil:
@@ -245,7 +245,7 @@ func (r *reading) readLastWrite(ctx context.Context, t projections.Tenure, e *le
 	e.alive = laterOf(e.alive, wrote)
 
 	// Views lack some events, such as the calls in an archive.
-	if last := r.deps.Hooks.LastWrote; last != nil && (t.Ended == nil || last(t.Owner).Before(ended.At)) {
+	if last := r.deps.LastWrote; last != nil && (t.Ended == nil || last(t.Owner).Before(ended.At)) {
 		e.alive = laterOf(e.alive, last(t.Owner))
 	}
 
@@ -313,12 +313,12 @@ var errNoLogReads = model.Unavailablef("this program does not read the event log
 
 // newestOn reads the newest event on a subject of FLEET that views do not follow. Its Event is nil if there is none.
 func (r *reading) newestOn(ctx context.Context, subject string) (events.Recorded, error) {
-	if r.deps.Hooks.LastOfFleet == nil {
+	if r.deps.LastOfFleet == nil {
 		return events.Recorded{}, errNoLogReads
 	}
 
 	return briefly(ctx, r, func(ctx context.Context) (events.Recorded, error) {
-		m, err := r.deps.Hooks.LastOfFleet(ctx, subject)
+		m, err := r.deps.LastOfFleet(ctx, subject)
 		switch {
 		case errors.Is(err, events.ErrNotFound):
 			return events.Recorded{}, nil

@@ -64,11 +64,11 @@ func (q queryResolver) DamagedLogServers(ctx context.Context) ([]*model.DamagedL
 	if q.deps.LogServers == nil {
 		return nil, noRunningNode()
 	}
-	if q.deps.Hooks.InspectServers == nil {
+	if q.deps.InspectServers == nil {
 		return nil, errcode.New(errcode.NotEmbedded, "this node hosts no server of the event log; ask one that does (%s)", errcode.NotEmbedded)
 	}
 
-	statuses, err := q.deps.Hooks.InspectServers(ctx)
+	statuses, err := q.deps.InspectServers(ctx)
 	if err != nil {
 		return nil, err
 	}

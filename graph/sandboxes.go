@@ -4,21 +4,33 @@ import (
 	"context"
 	"time"
 
-	"github.com/seat-tenure/tenure/graph/apihooks"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
 )
+
+// A SandboxHost is a live node that runs seats, with its slots for placed sandboxes.
+type SandboxHost struct {
+	Node   string
+	Closed string // why it takes no new sandbox, or ""
+
+	Answered    bool // otherwise the fields below are unknown
+	Slots, Free int
+	Jobs        []HostedJob
+}
+
+// A HostedJob is a job that has a slot.
+type HostedJob struct{ Seat, Job string }
 
 // queueTimeout is how long an event log that does not answer delays the rest of the fleet's fields.
 const queueTimeout = 5 * time.Second
 
 // Sandboxes asks the nodes for their slots. It names the jobs of all seats, so it must stay closed to narrow callers.
 func (f fleetResolver) Sandboxes(ctx context.Context, _ *model.Fleet) (*model.Sandboxes, error) {
-	if f.deps.Hooks.SandboxHosts == nil {
+	if f.deps.SandboxHosts == nil {
 		return nil, nil
 	}
 
-	hosts, placed, err := f.deps.Hooks.SandboxHosts(ctx)
+	hosts, placed, err := f.deps.SandboxHosts(ctx)
 	if err != nil || !placed {
 		return nil, err
 	}
@@ -34,7 +46,7 @@ func (f fleetResolver) Sandboxes(ctx context.Context, _ *model.Fleet) (*model.Sa
 	return out, nil
 }
 
-func sandboxHostOf(h apihooks.SandboxHost) *model.SandboxHost {
+func sandboxHostOf(h SandboxHost) *model.SandboxHost {
 	out := &model.SandboxHost{Node: h.Node, Closed: text(h.Closed)}
 	if !h.Answered {
 		return out

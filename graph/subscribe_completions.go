@@ -97,10 +97,10 @@ func (s subscriptionResolver) sendCompletions(ctx context.Context, f projections
 
 // watchViews returns a function that waits until the views may have changed since the call of watchViews.
 func (s subscriptionResolver) watchViews() func(context.Context) {
-	if s.deps.Hooks.ViewsChanged == nil {
+	if s.deps.ViewsChanged == nil {
 		return func(ctx context.Context) { retry.Sleep(ctx, completionsPoll) }
 	}
-	changed := s.deps.Hooks.ViewsChanged()
+	changed := s.deps.ViewsChanged()
 
 	return func(ctx context.Context) {
 		retry.Sleep(ctx, completionsRest)

@@ -57,13 +57,13 @@ func (n *Node) apiDeps() graph.Deps {
 		Mail:          n.shell, Host: n.host, Operator: n.operator, Loads: n.operator, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,
 		Hosts: n.publicHosts,
 	}
-	deps.Hooks.LastOfFleet = broker.FactsOf(n.Store, events.StreamFleet).Last
-	deps.Hooks.NextOfFleet = broker.FactsOf(n.Store, events.StreamFleet).Next
-	deps.Hooks.NextMail = func(ctx context.Context, handle string, from uint64) (events.Message, error) {
+	deps.LastOfFleet = broker.FactsOf(n.Store, events.StreamFleet).Last
+	deps.NextOfFleet = broker.FactsOf(n.Store, events.StreamFleet).Next
+	deps.NextMail = func(ctx context.Context, handle string, from uint64) (events.Message, error) {
 		return n.mail.Next(ctx, handle, events.Inbox, from)
 	}
-	deps.Hooks.Ledger = n.shell
-	deps.Hooks.ViewsChanged = n.Views.Changed
+	deps.Ledger = n.shell
+	deps.ViewsChanged = n.Views.Changed
 	n.modules.api(&deps)
 
 	return deps

@@ -53,7 +53,7 @@ func (n *Node) wireAlarms(board *alarm.Board, jobs *jobhost.Host, notices *notif
 		loops:      []task{board.Run, probes.WatchDisk, probes.WatchSecrets, watchCertificates, n.archiveVacancy(board).Watch},
 		aroundTick: board.WatchDuty,
 		worker:     workerHooks{health: board.Report},
-		api:        func(d *graph.Deps) { d.Hooks.Alarms = board },
+		api:        func(d *graph.Deps) { d.Alarms = board },
 	}
 }
 

@@ -57,5 +57,5 @@ func (n *Node) wireReviews(servers *toolserver.Servers, runnerOf func(company.Ro
 		},
 	}
 
-	return module{peers: []func(){method.Serve}, api: func(d *graph.Deps) { d.Hooks.ReviewCompany = reviewer.Review }}
+	return module{peers: []func(){method.Serve}, api: func(d *graph.Deps) { d.ReviewCompany = reviewer.Review }}
 }

@@ -30,6 +30,6 @@ func (n *Node) wireServerHealth(board *alarm.Board) module {
 
 			return &exitcode.Error{Code: exitcode.Wedged, Err: fmt.Errorf("%w; start the node again, and it will mend the copy or say what to do", server.ErrDamaged)}
 		},
-		api: func(d *graph.Deps) { d.Hooks.InspectServers = n.server.Inspect },
+		api: func(d *graph.Deps) { d.InspectServers = n.server.Inspect },
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/graph/apihooks"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -32,7 +31,7 @@ func (n *Node) wireSlotViews(ctx context.Context, fleet *sandbox.Fleet, jobs *jo
 		return slots.Total, len(slots.Taken), runsSeats && err == nil
 	})
 
-	survey := func(ctx context.Context) ([]apihooks.SandboxHost, bool, error) {
+	survey := func(ctx context.Context) ([]graph.SandboxHost, bool, error) {
 		if !placed() {
 			return nil, false, nil
 		}
@@ -41,11 +40,11 @@ func (n *Node) wireSlotViews(ctx context.Context, fleet *sandbox.Fleet, jobs *jo
 		return hosts, true, err
 	}
 
-	return module{api: func(d *graph.Deps) { d.Hooks.SandboxHosts = survey }}
+	return module{api: func(d *graph.Deps) { d.SandboxHosts = survey }}
 }
 
 // surveySlots asks the closed nodes too, since their sandboxes go on.
-func surveySlots(ctx context.Context, fleet *sandbox.Fleet) (hosts []apihooks.SandboxHost, _ error) {
+func surveySlots(ctx context.Context, fleet *sandbox.Fleet) (hosts []graph.SandboxHost, _ error) {
 	nodes, err := fleet.Matching(events.SandboxPlacement{})
 	if err != nil {
 		return nil, err
@@ -59,12 +58,12 @@ func surveySlots(ctx context.Context, fleet *sandbox.Fleet) (hosts []apihooks.Sa
 	answers := fleet.Survey(ctx, ids)
 	for _, c := range nodes {
 		slots, answered := answers[c.Node]
-		host := apihooks.SandboxHost{Node: c.Node, Closed: c.Closed, Answered: answered, Slots: slots.Total}
+		host := graph.SandboxHost{Node: c.Node, Closed: c.Closed, Answered: answered, Slots: slots.Total}
 		if c.Closed == "" {
 			host.Free = slots.Free()
 		}
 		for _, o := range slots.Taken {
-			host.Jobs = append(host.Jobs, apihooks.HostedJob{Seat: o.Seat, Job: o.Job})
+			host.Jobs = append(host.Jobs, graph.HostedJob{Seat: o.Seat, Job: o.Job})
 		}
 		hosts = append(hosts, host)
 	}

@@ -32,7 +32,7 @@ func (n *Node) wireTokenFiles() module {
 
 	m := module{peers: []func(){method.Serve}}
 	if hasFile {
-		m.api = func(d *graph.Deps) { d.Hooks.CompareTokens = compare }
+		m.api = func(d *graph.Deps) { d.CompareTokens = compare }
 	}
 
 	return m

@@ -29,7 +29,7 @@ var impureImports = map[string]string{
 const (
 	clockless paths = `internal/config/... internal/history/audit/... internal/history/erase/... internal/history/archive/evidence
 		internal/memory/learning internal/agent/tool/approval internal/agent/tool/rules internal/lib/textsearch
-		graph/adapter graph/apihooks internal/agent/llm/answer internal/agent/llm/chatstyle internal/agent/llm/modeltext
+		graph/adapter internal/agent/llm/answer internal/agent/llm/chatstyle internal/agent/llm/modeltext
 		internal/agent/llm/toolresult internal/broker/damage internal/broker/fleetstate internal/broker/peer internal/broker/prune
 		internal/broker/spool internal/channel/dialogue internal/fleet/borrow internal/fleet/certs internal/fleet/component
 		internal/fleet/restart internal/history/rehearsal/cases internal/job/forgetext internal/job/lostcalls

@@ -164,7 +164,7 @@ func checkReadingUp(whole tree) []string {
 		if file.test || file.dir() != nodePackage {
 			return nil
 		}
-		found := file.uses(module+"/graph", "Intake", "MarkTexts", "JobBackground")
+		found := file.uses(module+"/graph", "Intake")
 		deps := file.uses(module+"/graph", "Deps")
 		ast.Inspect(file.ast, func(node ast.Node) bool {
 			switch node := node.(type) {

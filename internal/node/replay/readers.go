@@ -57,9 +57,9 @@ func (r *Replay) addReaders(d *graph.Deps) {
 	d.Integrations = integrations{&integration.Service{Reconciler: &integration.Reconciler{Shell: r.shell}}}
 	d.Conversations = r.conversations
 
-	d.Hooks.LastOfFleet = broker.FactsOf(r.store, events.StreamFleet).Last
-	d.Hooks.NextOfFleet = broker.FactsOf(r.store, events.StreamFleet).Next
-	d.Hooks.LastWrote = func(owner events.Incarnation) time.Time { return r.history.seen[owner] }
+	d.LastOfFleet = broker.FactsOf(r.store, events.StreamFleet).Last
+	d.NextOfFleet = broker.FactsOf(r.store, events.StreamFleet).Next
+	d.LastWrote = func(owner events.Incarnation) time.Time { return r.history.seen[owner] }
 	if turns := r.history.streams[events.StreamTurns]; turns != nil {
 		d.Records = steps.Reader{Stream: turns, Subjects: r.history.subjects, Keep: r.keepRecords}
 	}
