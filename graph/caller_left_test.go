@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/graph"
 )
 
@@ -63,7 +64,7 @@ type deadlines struct {
 	given time.Duration
 }
 
-func (d *deadlines) Operate(ctx context.Context, _ graph.Act, _ graph.Operation) (graph.Done, error) {
+func (d *deadlines) Operate(ctx context.Context, _ operation.Act, _ operation.Operation) (graph.Done, error) {
 	deadline, _ := ctx.Deadline()
 	d.given = time.Until(deadline)
 	return graph.Done{}, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/99designs/gqlgen/graphql"
 
 	"github.com/seat-tenure/tenure/aggregates"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -54,7 +55,7 @@ func (m mutationResolver) ApplyCompany(ctx context.Context, document string, exp
 	}
 	leave = sync.OnceFunc(leave)
 	defer leave()
-	done, err := m.deps.Operator.Apply(ctx, Act{Actor: actorOf(ctx), Reason: reason}, document, over, is(dryRun))
+	done, err := m.deps.Operator.Apply(ctx, operation.Act{Actor: actorOf(ctx), Reason: reason}, document, over, is(dryRun))
 	var stale *aggregates.StaleRevisionError
 	switch {
 	case errors.As(err, &stale):

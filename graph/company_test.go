@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seat-tenure/tenure/aggregates"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -28,7 +29,7 @@ func TestApplyCompany(t *testing.T) {
 		t.Errorf("got %s, want %s", got.Raw, want)
 	}
 	two := uint64(2)
-	if diff := cmp.Diff([]applyAsked{{graph.Act{Actor: "ann", Reason: "r"}, "company: {}\n", &two, false}}, w.applied, cmp.AllowUnexported(applyAsked{})); diff != "" {
+	if diff := cmp.Diff([]applyAsked{{operation.Act{Actor: "ann", Reason: "r"}, "company: {}\n", &two, false}}, w.applied, cmp.AllowUnexported(applyAsked{})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	w = acme(t)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/aggregates/records"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/streams"
@@ -40,14 +41,14 @@ func (q queryResolver) Retention(ctx context.Context) (*model.Retention, error) 
 	}}, estateError(err, "")
 }
 
-func (m mutationResolver) onEstate(ctx context.Context, by Act, do func(context.Context, records.Act) (uint64, string, error)) (model.OperationResult, error) {
+func (m mutationResolver) onEstate(ctx context.Context, by operation.Act, do func(context.Context, records.Act) (uint64, string, error)) (model.OperationResult, error) {
 	if m.deps.Estate == nil {
 		return nil, errNoEstate
 	}
 	if err := line("reason", by.Reason, maxReason); err != nil {
 		return nil, err
 	}
-	return m.carryOut(ctx, by, func(ctx context.Context, by Act) (done Done, err error) {
+	return m.carryOut(ctx, by, func(ctx context.Context, by operation.Act) (done Done, err error) {
 		done.Position, done.Would, err = do(ctx, records.Act{Actor: by.Actor, Reason: by.Reason, DryRun: by.DryRun})
 		return done, err
 	})
@@ -75,7 +76,7 @@ func (m mutationResolver) ReadmitNode(ctx context.Context, id string, dryRun *bo
 	return m.setEvicted(ctx, asked(reason, dryRun), id, false, "let the copy of node "+id+" serve, and make retention wait for it")
 }
 
-func (m mutationResolver) setEvicted(ctx context.Context, by Act, id string, evicted bool, would string) (model.OperationResult, error) {
+func (m mutationResolver) setEvicted(ctx context.Context, by operation.Act, id string, evicted bool, would string) (model.OperationResult, error) {
 	if err := token("id", id); err != nil {
 		return nil, err
 	}

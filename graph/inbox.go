@@ -7,6 +7,7 @@ import (
 	"errors"
 	"strconv"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/mail/inbox"
@@ -188,13 +189,13 @@ const MaxDecided = 100
 // ReplayParked sends parked mail again.
 func (m mutationResolver) ReplayParked(ctx context.Context, handle string, positions []model.Position, dryRun *bool, reason string) (model.OperationResult, error) {
 	if positions == nil {
-		return m.onSeat(ctx, handle, asked(reason, dryRun), ReplayParked{Handle: handle})
+		return m.onSeat(ctx, handle, asked(reason, dryRun), operation.ReplayParked{Handle: handle})
 	}
 	chosen, err := chosenMail(positions)
 	if err != nil {
 		return nil, err
 	}
-	return m.onSeat(ctx, handle, asked(reason, dryRun), ReplayParked{handle, chosen})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.ReplayParked{handle, chosen})
 }
 
 // DropParked gives parked mail up.
@@ -203,7 +204,7 @@ func (m mutationResolver) DropParked(ctx context.Context, handle string, positio
 	if err != nil {
 		return nil, err
 	}
-	return m.onSeat(ctx, handle, asked(reason, dryRun), DropParked{handle, chosen})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.DropParked{handle, chosen})
 }
 
 // DropWaiting drops waiting mail.
@@ -212,7 +213,7 @@ func (m mutationResolver) DropWaiting(ctx context.Context, handle string, positi
 	if err != nil {
 		return nil, err
 	}
-	return m.onSeat(ctx, handle, asked(reason, dryRun), DropWaiting{handle, chosen})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.DropWaiting{handle, chosen})
 }
 
 func chosenMail(positions []model.Position) ([]uint64, error) {

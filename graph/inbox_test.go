@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/mail/inbox"
@@ -170,11 +171,11 @@ func TestParkedContent(t *testing.T) {
 // most 100 of them, and dropping never for all.
 func TestDecideParked(t *testing.T) {
 	many := strings.Repeat(`"1",`, 101)
-	for call, want := range map[string]graph.Operation{
-		`replayParked(handle: "ada", reason: "r")`:                          graph.ReplayParked{Handle: "ada"},
-		`replayParked(handle: "ada", positions: ["3", "5"], reason: "r")`:   graph.ReplayParked{Handle: "ada", Positions: []uint64{3, 5}},
-		`dropParked(handle: "ada", positions: ["3"], reason: "r")`:          graph.DropParked{Handle: "ada", Positions: []uint64{3}},
-		`dropWaiting(handle: "ada", positions: ["3"], reason: "r")`:         graph.DropWaiting{Handle: "ada", Positions: []uint64{3}},
+	for call, want := range map[string]operation.Operation{
+		`replayParked(handle: "ada", reason: "r")`:                          operation.ReplayParked{Handle: "ada"},
+		`replayParked(handle: "ada", positions: ["3", "5"], reason: "r")`:   operation.ReplayParked{Handle: "ada", Positions: []uint64{3, 5}},
+		`dropParked(handle: "ada", positions: ["3"], reason: "r")`:          operation.DropParked{Handle: "ada", Positions: []uint64{3}},
+		`dropWaiting(handle: "ada", positions: ["3"], reason: "r")`:         operation.DropWaiting{Handle: "ada", Positions: []uint64{3}},
 		`dropWaiting(handle: "ada", positions: [], reason: "r")`:            nil,
 		`replayParked(handle: "ada", positions: [], reason: "r")`:           nil,
 		`dropParked(handle: "ada", positions: [], reason: "r")`:             nil,
@@ -188,7 +189,7 @@ func TestDecideParked(t *testing.T) {
 		switch {
 		case want == nil && (a.code() != "BAD_REQUEST" || len(w.ops) > 0):
 			t.Errorf("%s: %s", call, a.Raw)
-		case want != nil && !cmp.Equal([]graph.Operation{want}, w.ops):
+		case want != nil && !cmp.Equal([]operation.Operation{want}, w.ops):
 			t.Errorf("%s: asked for %+v", call, w.ops)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -76,8 +77,8 @@ func TestAChangeStartsFromWhatTheAgentAskedFor(t *testing.T) {
 		deps := w.deps(t)
 		deps.Jobs = soleJob{j: j}
 		got := post(graph.New(deps), request(changeOfAJob, vars{"changes": `{"eur":50}`}))
-		want := graph.DecideJob{ID: "job-1", Verb: "change", Text: `{"eur":50,"to":"bob"}`, Admin: true}
-		if !strings.Contains(got.Raw, "Accepted") || !slices.Equal(w.ops, []graph.Operation{want}) {
+		want := operation.DecideJob{ID: "job-1", Verb: "change", Text: `{"eur":50,"to":"bob"}`, Admin: true}
+		if !strings.Contains(got.Raw, "Accepted") || !slices.Equal(w.ops, []operation.Operation{want}) {
 			t.Errorf("got %s; the holder got %+v, want %+v", got.Raw, w.ops, want)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -48,18 +49,6 @@ type Jobs interface {
 	// Total returns the newest record of a total of a seat's rules.
 	Total(ctx context.Context, handle, key string) (events.TotalCounted, error)
 }
-
-// DecideJob answers, approves, changes, denies, cancels or retries a job.
-type DecideJob struct {
-	ID     string
-	Verb   string
-	Text   string // of an answer, or the arguments of a change
-	Launch int    // whose question is answered; 0 for the newest
-	Admin  bool   // the caller may decide in anybody's place
-	Named  bool   // the caller may decide only the jobs that name it
-}
-
-func (DecideJob) operation() {}
 
 var errNoJobs = model.Unavailablef("jobs can be read only from a running fleet")
 
@@ -282,7 +271,7 @@ func upperCase[To, From ~string](v From) To { return To(strings.ToUpper(string(v
 
 // AnswerJob answers a job's open question.
 func (m mutationResolver) AnswerJob(ctx context.Context, id, text string, launch *int, reason *string, dryRun *bool) (model.OperationResult, error) {
-	op := DecideJob{ID: id, Verb: string(job.Answer), Text: text}
+	op := operation.DecideJob{ID: id, Verb: string(job.Answer), Text: text}
 	if launch != nil {
 		if op.Launch = *launch; op.Launch < 0 {
 			return nil, model.Badf("launch", "launches count from 1")
@@ -293,7 +282,7 @@ func (m mutationResolver) AnswerJob(ctx context.Context, id, text string, launch
 
 // ApproveJob has the seat's holder make the call that a job holds.
 func (m mutationResolver) ApproveJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error) {
-	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Approve)}, reason, dryRun)
+	return m.decideJob(ctx, operation.DecideJob{ID: id, Verb: string(job.Approve)}, reason, dryRun)
 }
 
 // ApproveChangedJob is ApproveJob with some of the call's arguments changed.
@@ -315,7 +304,7 @@ func (m mutationResolver) ApproveChangedJob(ctx context.Context, id, changes str
 	if mistake != nil {
 		return model.Refusal{Code: string(errcode.BadArguments), Message: mistake.Error()}, nil //nolint:nilerr // a refusal is a result
 	}
-	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Change), Text: string(args)}, reason, dryRun)
+	return m.decideJob(ctx, operation.DecideJob{ID: id, Verb: string(job.Change), Text: string(args)}, reason, dryRun)
 }
 
 func noSuchJob(ctx context.Context) model.Refusal {
@@ -324,20 +313,20 @@ func noSuchJob(ctx context.Context) model.Refusal {
 
 // DenyJob resumes the agent without making the call.
 func (m mutationResolver) DenyJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error) {
-	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Deny)}, reason, dryRun)
+	return m.decideJob(ctx, operation.DecideJob{ID: id, Verb: string(job.Deny)}, reason, dryRun)
 }
 
 // CancelJob ends a job without resuming its agent.
 func (m mutationResolver) CancelJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error) {
-	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Cancel)}, reason, dryRun)
+	return m.decideJob(ctx, operation.DecideJob{ID: id, Verb: string(job.Cancel)}, reason, dryRun)
 }
 
 // RetryJob resumes a stuck job again.
 func (m mutationResolver) RetryJob(ctx context.Context, id string, reason *string, dryRun *bool) (model.OperationResult, error) {
-	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Retry)}, reason, dryRun)
+	return m.decideJob(ctx, operation.DecideJob{ID: id, Verb: string(job.Retry)}, reason, dryRun)
 }
 
-func (m mutationResolver) decideJob(ctx context.Context, op DecideJob, reason *string, dryRun *bool) (model.OperationResult, error) {
+func (m mutationResolver) decideJob(ctx context.Context, op operation.DecideJob, reason *string, dryRun *bool) (model.OperationResult, error) {
 	who := callerOf(ctx)
 	op.Admin, op.Named = who.role >= RoleAdmin, who.role == RoleDecide
 	if who.narrow() {

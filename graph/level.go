@@ -6,19 +6,15 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/projections"
 )
 
-// UpgradeFleet raises the fleet's feature level to the highest that this node supports.
-type UpgradeFleet struct{}
-
-func (UpgradeFleet) operation() {}
-
 // UpgradeFleet raises the feature level.
 func (m mutationResolver) UpgradeFleet(ctx context.Context, dryRun *bool, reason *string) (model.OperationResult, error) {
-	return m.operate(ctx, asked(*cmp.Or(reason, new("upgrade")), dryRun), UpgradeFleet{})
+	return m.operate(ctx, asked(*cmp.Or(reason, new("upgrade")), dryRun), operation.UpgradeFleet{})
 }
 
 // level returns the feature level as of the reading.

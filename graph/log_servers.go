@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/broker/vitals"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -18,23 +19,13 @@ func noRunningNode() error {
 	return model.Unavailablef("only a running node can tell about the servers of the event log")
 }
 
-// RemoveLogServer removes a dead server from the embedded cluster.
-type RemoveLogServer struct{ ID string }
-
-func (RemoveLogServer) operation() {}
-
 // RemoveLogServer removes a dead server.
 func (m mutationResolver) RemoveLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error) {
 	if err := line("id", id, maxReason); err != nil {
 		return nil, err
 	}
-	return m.operate(ctx, asked(reason, dryRun), RemoveLogServer{ID: id})
+	return m.operate(ctx, asked(reason, dryRun), operation.RemoveLogServer{ID: id})
 }
-
-// LeadLogServer makes a server the leader of the embedded cluster.
-type LeadLogServer struct{ ID string }
-
-func (LeadLogServer) operation() {}
 
 // LeadLogServer moves the lead.
 func (m mutationResolver) LeadLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error) {
@@ -42,13 +33,8 @@ func (m mutationResolver) LeadLogServer(ctx context.Context, id string, dryRun *
 		return nil, err
 	}
 
-	return m.operate(ctx, asked(reason, dryRun), LeadLogServer{ID: id})
+	return m.operate(ctx, asked(reason, dryRun), operation.LeadLogServer{ID: id})
 }
-
-// ResizeLog takes a step towards an embedded cluster of so many servers.
-type ResizeLog struct{ Servers int }
-
-func (ResizeLog) operation() {}
 
 // ResizeLog takes the next step of a resize.
 func (m mutationResolver) ResizeLog(ctx context.Context, servers int, dryRun *bool, reason string) (model.OperationResult, error) {
@@ -56,7 +42,7 @@ func (m mutationResolver) ResizeLog(ctx context.Context, servers int, dryRun *bo
 		return nil, model.Badf("servers", "write 3 or 5")
 	}
 
-	return m.operate(ctx, asked(reason, dryRun), ResizeLog{Servers: servers})
+	return m.operate(ctx, asked(reason, dryRun), operation.ResizeLog{Servers: servers})
 }
 
 // DamagedLogServers has the embedded servers check their files.

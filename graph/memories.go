@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -320,7 +321,7 @@ func (m mutationResolver) ForgetMemory(ctx context.Context, handle, id string, d
 	if !strings.Contains(id, "-") || len(id) > events.MaxMailID {
 		return nil, bad
 	}
-	result, err := m.onSeat(ctx, handle, asked(reason, dryRun), ForgetMemory{handle, row})
+	result, err := m.onSeat(ctx, handle, asked(reason, dryRun), operation.ForgetMemory{handle, row})
 	if _, refused := result.(model.Refusal); refused && !knowledge.Tells(row) {
 		return nil, bad
 	}
@@ -329,17 +330,17 @@ func (m mutationResolver) ForgetMemory(ctx context.Context, handle, id string, d
 
 // PinSkill pins a skill, or takes the pin away.
 func (m mutationResolver) PinSkill(ctx context.Context, handle, name string, pinned, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), PinSkill{handle, name, pinned == nil || *pinned})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.PinSkill{handle, name, pinned == nil || *pinned})
 }
 
 // RestoreSkill has a skill offered again.
 func (m mutationResolver) RestoreSkill(ctx context.Context, handle, name string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), RestoreSkill{handle, name})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.RestoreSkill{handle, name})
 }
 
 // TeachSkill gives a seat a skill.
 func (m mutationResolver) TeachSkill(ctx context.Context, handle, name string, summary *string, body string, dryRun *bool, reason string) (model.OperationResult, error) {
-	op := TeachSkill{Handle: handle, Name: name, Body: body}
+	op := operation.TeachSkill{Handle: handle, Name: name, Body: body}
 	if summary != nil {
 		op.Summary = *summary
 	}

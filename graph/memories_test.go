@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -190,15 +191,15 @@ func TestDraftTakesLong(t *testing.T) {
 // TestMemoryActs: what a person wants changed reaches the operator as they said it.
 func TestMemoryActs(t *testing.T) {
 	id := string(knowledge.NoteID("The printer is on floor 2."))
-	for mutation, want := range map[string]graph.Operation{
-		`forgetMemory(handle: "ada", id: "` + id + `", reason: "x")`:                                     graph.ForgetMemory{Handle: "ada", Row: events.RowID(id)},
-		`pinSkill(handle: "ada", name: "print", reason: "x")`:                                            graph.PinSkill{Handle: "ada", Name: "print", Pinned: true},
-		`pinSkill(handle: "ada", name: "print", pinned: false, reason: "x")`:                             graph.PinSkill{Handle: "ada", Name: "print"},
-		`restoreSkill(handle: "ada", name: "print", reason: "x")`:                                        graph.RestoreSkill{Handle: "ada", Name: "print"},
-		`teachSkill(handle: "ada", name: "print", summary: "How to print", body: "Tray 1", reason: "x")`: graph.TeachSkill{Handle: "ada", Name: "print", Summary: "How to print", Body: "Tray 1"},
+	for mutation, want := range map[string]operation.Operation{
+		`forgetMemory(handle: "ada", id: "` + id + `", reason: "x")`:                                     operation.ForgetMemory{Handle: "ada", Row: events.RowID(id)},
+		`pinSkill(handle: "ada", name: "print", reason: "x")`:                                            operation.PinSkill{Handle: "ada", Name: "print", Pinned: true},
+		`pinSkill(handle: "ada", name: "print", pinned: false, reason: "x")`:                             operation.PinSkill{Handle: "ada", Name: "print"},
+		`restoreSkill(handle: "ada", name: "print", reason: "x")`:                                        operation.RestoreSkill{Handle: "ada", Name: "print"},
+		`teachSkill(handle: "ada", name: "print", summary: "How to print", body: "Tray 1", reason: "x")`: operation.TeachSkill{Handle: "ada", Name: "print", Summary: "How to print", Body: "Tray 1"},
 	} {
 		w := acme(t)
-		w.operate = func(graph.Operation) (graph.Done, error) {
+		w.operate = func(operation.Operation) (graph.Done, error) {
 			return graph.Done{Position: 7, Copies: []string{"backups"}}, nil
 		}
 		got := ask(t, w, `mutation { done: `+mutation+` { ... on Accepted { position copies } } }`, nil)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -19,22 +20,22 @@ func (m mutationResolver) DrainNode(ctx context.Context, id string, deadline *ti
 	if limit < time.Millisecond || limit > maxDrain { // less is no time at all to the node, which then ends a drain
 		return nil, model.Badf("deadline", "%s is not between %s and %s", limit, time.Millisecond, maxDrain)
 	}
-	return m.onNode(ctx, id, asked(reason, dryRun), DrainNode{id, limit})
+	return m.onNode(ctx, id, asked(reason, dryRun), operation.DrainNode{id, limit})
 }
 
 // CordonNode makes a node claim nothing.
 func (m mutationResolver) CordonNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onNode(ctx, id, asked(reason, dryRun), CordonNode{id, true})
+	return m.onNode(ctx, id, asked(reason, dryRun), operation.CordonNode{id, true})
 }
 
 // UncordonNode lets a node claim again.
 func (m mutationResolver) UncordonNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onNode(ctx, id, asked(reason, dryRun), CordonNode{id, false})
+	return m.onNode(ctx, id, asked(reason, dryRun), operation.CordonNode{id, false})
 }
 
 // RemoveNode refuses a node's id from now on.
 func (m mutationResolver) RemoveNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onNode(ctx, id, asked(reason, dryRun), RemoveNode{id})
+	return m.onNode(ctx, id, asked(reason, dryRun), operation.RemoveNode{id})
 }
 
 // MoveSeat hands a seat over to a node.
@@ -42,22 +43,22 @@ func (m mutationResolver) MoveSeat(ctx context.Context, handle, to string, dryRu
 	if err := token("to", to); err != nil {
 		return nil, err
 	}
-	return m.onSeat(ctx, handle, asked(reason, dryRun), MoveSeat{handle, to})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.MoveSeat{handle, to})
 }
 
 // ReleaseSeat makes the holder give a seat back.
 func (m mutationResolver) ReleaseSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), ReleaseSeat{handle})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.ReleaseSeat{handle})
 }
 
 // FenceSeat ends the holder's renewals.
 func (m mutationResolver) FenceSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), FenceSeat{handle})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.FenceSeat{handle})
 }
 
 // PauseSeat holds a seat's mail.
 func (m mutationResolver) PauseSeat(ctx context.Context, handle string, stopTurn *bool, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), PauseSeat{handle, is(stopTurn)})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.PauseSeat{handle, is(stopTurn)})
 }
 
 // StopConversation ends one turn of a seat.
@@ -65,7 +66,7 @@ func (m mutationResolver) StopConversation(ctx context.Context, handle, conversa
 	if err := line("conversation", conversation, maxConversation); err != nil {
 		return nil, err
 	}
-	result, err := m.onSeat(ctx, handle, asked(reason, dryRun), StopConversation{handle, conversation})
+	result, err := m.onSeat(ctx, handle, asked(reason, dryRun), operation.StopConversation{handle, conversation})
 	if e, is := errors.AsType[*model.Error](err); is && e.More["outcome"] == "unknown" {
 		e.Message = "the turn may have been ended; check before you ask again, which would end the conversation's next turn"
 	}
@@ -82,22 +83,22 @@ func (q queryResolver) PausedTurn(ctx context.Context, handle string, position m
 
 // RetireMailbox retires the mailbox of a removed seat.
 func (m mutationResolver) RetireMailbox(ctx context.Context, handle string, now *bool, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), RetireMailbox{handle, is(now)})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.RetireMailbox{handle, is(now)})
 }
 
 // ResumeSeat ends a pause.
 func (m mutationResolver) ResumeSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), ResumeSeat{handle})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.ResumeSeat{handle})
 }
 
-func (m mutationResolver) onNode(ctx context.Context, id string, by Act, op Operation) (model.OperationResult, error) {
+func (m mutationResolver) onNode(ctx context.Context, id string, by operation.Act, op operation.Operation) (model.OperationResult, error) {
 	if err := token("id", id); err != nil {
 		return nil, err
 	}
 	return m.operate(ctx, by, op)
 }
 
-func (m mutationResolver) onSeat(ctx context.Context, handle string, by Act, op Operation) (model.OperationResult, error) {
+func (m mutationResolver) onSeat(ctx context.Context, handle string, by operation.Act, op operation.Operation) (model.OperationResult, error) {
 	if err := token("handle", handle); err != nil {
 		return nil, err
 	}
@@ -121,7 +122,7 @@ func (m mutationResolver) begin(ctx context.Context) (_ context.Context, end fun
 // operate judges the reason, which travels in a header, and has the operation
 // carried out. Only a refusal is a result: an error says that the outcome is not known,
 // or that it was never tried.
-func (m mutationResolver) operate(ctx context.Context, by Act, op Operation) (model.OperationResult, error) {
+func (m mutationResolver) operate(ctx context.Context, by operation.Act, op operation.Operation) (model.OperationResult, error) {
 	if err := line("reason", by.Reason, maxReason); err != nil {
 		return nil, err
 	}
@@ -129,12 +130,12 @@ func (m mutationResolver) operate(ctx context.Context, by Act, op Operation) (mo
 }
 
 // perform is operate for an operation that needs no reason.
-func (m mutationResolver) perform(ctx context.Context, by Act, op Operation) (model.OperationResult, error) {
-	return m.carryOut(ctx, by, func(ctx context.Context, by Act) (Done, error) { return m.deps.Operator.Operate(ctx, by, op) })
+func (m mutationResolver) perform(ctx context.Context, by operation.Act, op operation.Operation) (model.OperationResult, error) {
+	return m.carryOut(ctx, by, func(ctx context.Context, by operation.Act) (Done, error) { return m.deps.Operator.Operate(ctx, by, op) })
 }
 
 // carryOut runs do within the limits of an operation, and turns its outcome into a result.
-func (m mutationResolver) carryOut(ctx context.Context, by Act, do func(context.Context, Act) (Done, error)) (model.OperationResult, error) {
+func (m mutationResolver) carryOut(ctx context.Context, by operation.Act, do func(context.Context, operation.Act) (Done, error)) (model.OperationResult, error) {
 	ctx, end, err := m.begin(ctx)
 	if err != nil {
 		return nil, err
@@ -171,7 +172,9 @@ func (m mutationResolver) carryOut(ctx context.Context, by Act, do func(context.
 }
 
 // asked is an act whose actor is still to be told.
-func asked(reason string, dryRun *bool) Act { return Act{Reason: reason, DryRun: is(dryRun)} }
+func asked(reason string, dryRun *bool) operation.Act {
+	return operation.Act{Reason: reason, DryRun: is(dryRun)}
+}
 
 // is reads a flag, which may be left out.
 func is(flag *bool) bool { return flag != nil && *flag }

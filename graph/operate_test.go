@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seat-tenure/tenure/aggregates/placement"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -21,29 +22,29 @@ const outcome = ` { __typename ... on Accepted { position sagaId } ... on Refuse
 // TestOperations: each mutation asks for its operation, on behalf of whoever
 // called and for the reason that was given, and answers where it shows.
 func TestOperations(t *testing.T) {
-	for call, want := range map[string]graph.Operation{
-		`drainNode(id: "node-b", reason: "r")`:                    graph.DrainNode{Node: "node-b", Deadline: 5 * time.Minute},
-		`drainNode(id: "node-b", deadline: "PT90S", reason: "r")`: graph.DrainNode{Node: "node-b", Deadline: 90 * time.Second},
-		`cordonNode(id: "node-b", reason: "r")`:                   graph.CordonNode{Node: "node-b", On: true},
-		`uncordonNode(id: "node-b", reason: "r")`:                 graph.CordonNode{Node: "node-b"},
-		`moveSeat(handle: "ada", to: "node-b", reason: "r")`:      graph.MoveSeat{Handle: "ada", To: "node-b"},
-		`releaseSeat(handle: "ada", reason: "r")`:                 graph.ReleaseSeat{Handle: "ada"},
-		`fenceSeat(handle: "ada", reason: "r")`:                   graph.FenceSeat{Handle: "ada"},
-		`pauseSeat(handle: "ada", reason: "r")`:                   graph.PauseSeat{Handle: "ada"},
-		`pauseSeat(handle: "ada", stopTurn: true, reason: "r")`:   graph.PauseSeat{Handle: "ada", StopTurn: true},
-		`resumeSeat(handle: "ada", reason: "r")`:                  graph.ResumeSeat{Handle: "ada"},
+	for call, want := range map[string]operation.Operation{
+		`drainNode(id: "node-b", reason: "r")`:                    operation.DrainNode{Node: "node-b", Deadline: 5 * time.Minute},
+		`drainNode(id: "node-b", deadline: "PT90S", reason: "r")`: operation.DrainNode{Node: "node-b", Deadline: 90 * time.Second},
+		`cordonNode(id: "node-b", reason: "r")`:                   operation.CordonNode{Node: "node-b", On: true},
+		`uncordonNode(id: "node-b", reason: "r")`:                 operation.CordonNode{Node: "node-b"},
+		`moveSeat(handle: "ada", to: "node-b", reason: "r")`:      operation.MoveSeat{Handle: "ada", To: "node-b"},
+		`releaseSeat(handle: "ada", reason: "r")`:                 operation.ReleaseSeat{Handle: "ada"},
+		`fenceSeat(handle: "ada", reason: "r")`:                   operation.FenceSeat{Handle: "ada"},
+		`pauseSeat(handle: "ada", reason: "r")`:                   operation.PauseSeat{Handle: "ada"},
+		`pauseSeat(handle: "ada", stopTurn: true, reason: "r")`:   operation.PauseSeat{Handle: "ada", StopTurn: true},
+		`resumeSeat(handle: "ada", reason: "r")`:                  operation.ResumeSeat{Handle: "ada"},
 
-		`stopConversation(handle: "ada", conversation: "c 1", reason: "r")`: graph.StopConversation{Handle: "ada", Conversation: "c 1"},
+		`stopConversation(handle: "ada", conversation: "c 1", reason: "r")`: operation.StopConversation{Handle: "ada", Conversation: "c 1"},
 	} {
 		w := acme(t)
 		got := ask(t, w, `mutation { m: `+call+outcome+` }`, nil)
 		if want := `{"m":{"__typename":"Accepted","position":"18446744073709551615","sagaId":null}}`; string(got.Data) != want || len(got.Errors) > 0 {
 			t.Errorf("%s: got %s, want %s", call, got.Raw, want)
 		}
-		if diff := cmp.Diff([]graph.Operation{want}, w.ops); diff != "" {
+		if diff := cmp.Diff([]operation.Operation{want}, w.ops); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", call, diff)
 		}
-		if want := []graph.Act{{Actor: "ann", Reason: "r"}}; !cmp.Equal(want, w.acts) {
+		if want := []operation.Act{{Actor: "ann", Reason: "r"}}; !cmp.Equal(want, w.acts) {
 			t.Errorf("%s: got %v, want %v", call, w.acts, want)
 		}
 	}
@@ -67,7 +68,7 @@ func TestOperationOutcomes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := acme(t)
-			w.operate = func(graph.Operation) (graph.Done, error) { return tc.done, tc.err }
+			w.operate = func(operation.Operation) (graph.Done, error) { return tc.done, tc.err }
 			a := ask(t, w, call, nil)
 			got := string(a.Data)
 			if a.code() != "" {
@@ -88,7 +89,7 @@ func TestOperationOutcomes(t *testing.T) {
 // this node stands.
 func TestDryRun(t *testing.T) {
 	w := acme(t)
-	w.operate = func(graph.Operation) (graph.Done, error) { return graph.Done{Would: "release it"}, nil }
+	w.operate = func(operation.Operation) (graph.Done, error) { return graph.Done{Would: "release it"}, nil }
 	got := ask(t, w, `mutation { m: releaseSeat(handle: "ada", dryRun: true, reason: "r") { ... on Accepted { dryRun { would asOf { answeredBy } } } } }`, nil)
 	if want := `{"m":{"dryRun":{"would":"release it","asOf":{"answeredBy":"node-a"}}}}`; string(got.Data) != want || len(w.acts) != 1 || !w.acts[0].DryRun {
 		t.Errorf("got %s for %+v, want %s", got.Raw, w.acts, want)

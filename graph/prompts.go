@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/aggregates/identity"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -140,7 +141,7 @@ func (m mutationResolver) editNewest(ctx context.Context, edit promptEdit) (*mod
 	if err != nil {
 		return nil, err
 	}
-	done, err := m.deps.Operator.Apply(ctx, Act{Actor: who.name, Reason: edit.reason}, string(patched), &revision, edit.dryRun)
+	done, err := m.deps.Operator.Apply(ctx, operation.Act{Actor: who.name, Reason: edit.reason}, string(patched), &revision, edit.dryRun)
 	if err != nil {
 		return nil, applyError(ctx, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/seat-tenure/tenure/aggregates"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -53,7 +54,7 @@ func (r *revisions) newest(context.Context) (events.Recorded, bool, error) {
 	return events.Recorded{Event: events.CompanyApplied{Revision: uint64(len(r.documents)), Document: packed}}, true, err
 }
 
-func (r *revisions) Apply(_ context.Context, by graph.Act, document string, expected *uint64, dry bool) (graph.Applied, error) {
+func (r *revisions) Apply(_ context.Context, by operation.Act, document string, expected *uint64, dry bool) (graph.Applied, error) {
 	if len(r.between) > 0 {
 		r.revise(r.between[0])
 		r.between = r.between[1:]

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -17,14 +18,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/mail/conversation"
 )
-
-// Intervene gives a conversation to a person, gives it back, or replies in it.
-type Intervene struct {
-	Handle string
-	job.Intervention
-}
-
-func (Intervene) operation() {}
 
 // TakeConversation gives a conversation to a person.
 func (m mutationResolver) TakeConversation(ctx context.Context, handle, key string, person *string, dryRun *bool) (model.OperationResult, error) {
@@ -77,7 +70,7 @@ func (m mutationResolver) intervene(ctx context.Context, handle string, in job.I
 			return nil, err
 		}
 	}
-	return m.perform(ctx, asked("", dryRun), Intervene{handle, in})
+	return m.perform(ctx, asked("", dryRun), operation.Intervene{handle, in})
 }
 
 // customerOf returns what the seat's holder may not know of a conversation's customer, or nil if nothing is kept of the

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/history/erase/erased"
 	"github.com/seat-tenure/tenure/internal/mail/conversation"
@@ -50,7 +50,7 @@ func TestAConversationThatOnlyTheIndexKnows(t *testing.T) {
 			d.expired(key)
 			d.want(`{ conversation(handle: "ada", conversation: "`+key+`") { state delivery } }`, `"DONE","delivery":"UNKNOWN"`)
 			d.want(`mutation { takeConversation(handle: "ada", conversation: "`+key+`")`+outcome+` }`, `takeConversation`)
-			if c := d.w.ops[0].(graph.Intervene).Customer; c == nil || c.Sender != key {
+			if c := d.w.ops[0].(operation.Intervene).Customer; c == nil || c.Sender != key {
 				d.t.Errorf("the holder is told of %+v", c)
 			}
 		})
@@ -65,7 +65,7 @@ func TestTakingDoesNotWaitForTheIndex(t *testing.T) {
 			Store: d.fleet.Conn, Erasures: &erased.Turns{Store: d.fleet.Conn}, Records: func() (time.Duration, bool) { asked = true; return 0, false },
 		})
 		d.want(`mutation { `+inChatOfAda("take", "")+outcome+` }`, `takeConversation`)
-		if asked || d.w.ops[0].(graph.Intervene).Customer == nil {
+		if asked || d.w.ops[0].(operation.Intervene).Customer == nil {
 			d.t.Errorf("the index was asked: %t; the holder got %+v", asked, d.w.ops)
 		}
 	})

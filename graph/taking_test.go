@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -36,7 +37,7 @@ roles:
 }
 
 // stepIn asks for a mutation, and returns the answer and what the holder was asked.
-func stepIn(t *testing.T, role, call string) (string, []graph.Operation) {
+func stepIn(t *testing.T, role, call string) (string, []operation.Operation) {
 	t.Helper()
 	w, deps := withPeople(t, role)
 	return post(graph.New(deps), request(`mutation { `+call+outcome+` }`, nil)).Raw, w.ops
@@ -62,7 +63,7 @@ func TestInterventionsThatReachTheHolder(t *testing.T) {
 	} {
 		c.want.Conversation = "c"
 		got, ops := stepIn(t, c.role, inChatOfAda(c.mutation, c.args))
-		if diff := cmp.Diff([]graph.Operation{graph.Intervene{Handle: "ada", Intervention: c.want}}, ops); diff != "" {
+		if diff := cmp.Diff([]operation.Operation{operation.Intervene{Handle: "ada", Intervention: c.want}}, ops); diff != "" {
 			t.Errorf("%s %s gives %s (-want +got):\n%s", c.mutation, c.args, got, diff)
 		}
 	}
@@ -196,7 +197,7 @@ func TestATakingBringsTheAddressOfWaitingMail(t *testing.T) {
 			c.setUp(d, c.key)
 			call := map[string]string{"operate": `takeConversation(`, "decide": `replyToConversation(text: "Hi", `}[c.role]
 			d.want(`mutation { `+call+`handle: "ada", conversation: "`+c.key+`") { __typename } }`, "Accepted")
-			if got := d.w.ops[0].(graph.Intervene).Customer; (got != nil) != c.told || got != nil && (got.Baggage.ReplyTo != "chat:kim" || !got.Waits) {
+			if got := d.w.ops[0].(operation.Intervene).Customer; (got != nil) != c.told || got != nil && (got.Baggage.ReplyTo != "chat:kim" || !got.Waits) {
 				d.t.Errorf("the holder is told of %+v", got)
 			}
 		})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/placement"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -64,9 +65,9 @@ type world struct {
 	done    map[string]projections.Completion // by handle/event id
 	changed chan struct{}                     // closed and replaced when done changes
 
-	acts    []graph.Act // what was asked of the operator, and
-	ops     []graph.Operation
-	operate func(graph.Operation) (graph.Done, error)
+	acts    []operation.Act // what was asked of the operator, and
+	ops     []operation.Operation
+	operate func(operation.Operation) (graph.Done, error)
 
 	asking    sync.Mutex                 // held while a holder answers
 	remembers map[string]*knowledge.Seat // what the holders know, by seat
@@ -233,7 +234,7 @@ func (w *world) Expires(_ context.Context, l events.Lease, epoch uint64) (time.T
 
 // applyAsked is what an apply was asked for with.
 type applyAsked struct {
-	by       graph.Act
+	by       operation.Act
 	document string
 	expected *uint64
 	dry      bool
@@ -252,7 +253,7 @@ func (c companyOf) HasSeat(_ context.Context, handle string) (bool, error) {
 	return handle != "" && handle == c.w.newSeat, c.w.companyErr
 }
 
-func (w *world) Apply(_ context.Context, by graph.Act, document string, expected *uint64, dry bool) (graph.Applied, error) {
+func (w *world) Apply(_ context.Context, by operation.Act, document string, expected *uint64, dry bool) (graph.Applied, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.applied = append(w.applied, applyAsked{by, document, expected, dry})
@@ -304,7 +305,7 @@ func (w *world) Await(ctx context.Context, handle, id string) (projections.Compl
 	}
 }
 
-func (w *world) Operate(_ context.Context, by graph.Act, op graph.Operation) (graph.Done, error) {
+func (w *world) Operate(_ context.Context, by operation.Act, op operation.Operation) (graph.Done, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.acts, w.ops = append(w.acts, by), append(w.ops, op)

@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
-	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel/email"
@@ -309,7 +309,7 @@ func TestEmailBeyondAnAllowanceIsParkedAndRunsOnReplay(t *testing.T) {
 		}
 		expect(bob, 5, 2)
 		expect(eve, 0, 1)
-		if _, err := s.node.Operator().Operate(t.Context(), graph.Act{Actor: "ops", Reason: "customers"}, graph.ReplayParked{Handle: "support"}); err != nil {
+		if _, err := s.node.Operator().Operate(t.Context(), operation.Act{Actor: "ops", Reason: "customers"}, operation.ReplayParked{Handle: "support"}); err != nil {
 			t.Fatal(err)
 		}
 		s.Advance(time.Minute)

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -114,7 +114,7 @@ func TestQuestionsBetweenSeats(t *testing.T) {
 			without, _, _ := strings.Cut(shopDoc, "  - {handle: store")
 			a.apply(t, []byte(without))
 			f.Until(func() bool {
-				_, err := a.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "sold"}, graph.RetireMailbox{Handle: "store", Now: true})
+				_, err := a.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "sold"}, operation.RetireMailbox{Handle: "store", Now: true})
 				return err == nil // no node holds the seat any more
 			})
 		}, 0},

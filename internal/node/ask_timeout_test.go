@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -104,7 +104,7 @@ func TestAskTimesOutAtASeatWithoutANode(t *testing.T) {
 		if asked, other := len(f.of("workshop", events.A2ARequest)), len(f.of("workshop", events.TaskAssigned)); asked != 0 || other != 1 {
 			t.Errorf("the workshop ran %d questions and %d other mails, want 0 and 1", asked, other)
 		}
-		if _, err := f.a.Operator().Operate(t.Context(), graph.Act{Actor: "ops", Reason: "back"}, graph.ReplayParked{Handle: "workshop"}); err != nil {
+		if _, err := f.a.Operator().Operate(t.Context(), operation.Act{Actor: "ops", Reason: "back"}, operation.ReplayParked{Handle: "workshop"}); err != nil {
 			t.Fatal(err)
 		}
 		f.Until(func() bool { return len(f.of("workshop", events.A2ARequest)) > 0 })

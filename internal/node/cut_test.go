@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
@@ -147,8 +147,8 @@ func TestCutOffNodeTellsOfNobody(t *testing.T) {
 			strings.Contains(text, `tenure_projection_lag_events{stream="fleet"}`) {
 			t.Errorf("its metrics tell otherwise:\n%s", text)
 		}
-		newcomer := graph.CordonNode{Node: "newcomer", On: true}
-		if _, err := cut.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "not yet"}, newcomer); !errors.Is(err, events.ErrUnavailable) {
+		newcomer := operation.CordonNode{Node: "newcomer", On: true}
+		if _, err := cut.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "not yet"}, newcomer); !errors.Is(err, events.ErrUnavailable) {
 			t.Errorf("a node that may have come meanwhile: got %v", err)
 		}
 		if l := ofPeer.Liveness(peer.Shell().Self()); l != events.Live {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -42,31 +43,31 @@ func TestDryRuns(t *testing.T) {
 		seat := a.Host().Held()[0]
 		before := acts(t, a.Store)
 		for _, n := range []*hosted{a, b} {
-			ask := func(dry bool, op graph.Operation) (graph.Done, error) {
-				return n.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "x", DryRun: dry}, op)
+			ask := func(dry bool, op operation.Operation) (graph.Done, error) {
+				return n.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "x", DryRun: dry}, op)
 			}
 			for _, c := range []struct {
-				op   graph.Operation
+				op   operation.Operation
 				want string
 			}{
-				{graph.DrainNode{Node: "a", Deadline: time.Minute}, "cordon a and give up 1 seat"},
-				{graph.CordonNode{Node: "a", On: true}, "make a claim nothing more, and keep the seats it has: 1 seat"},
-				{graph.CordonNode{Node: "a"}, "let a claim seats again; it has 1 seat"},
-				{graph.ReleaseSeat{Handle: seat}, seat + ": release it from a (epoch "},
-				{graph.FenceSeat{Handle: seat}, seat + ": fence a (epoch "},
-				{graph.PauseSeat{Handle: seat}, seat + ": hold its mail"},
-				{graph.ResumeSeat{Handle: seat}, seat + ": change nothing"},
+				{operation.DrainNode{Node: "a", Deadline: time.Minute}, "cordon a and give up 1 seat"},
+				{operation.CordonNode{Node: "a", On: true}, "make a claim nothing more, and keep the seats it has: 1 seat"},
+				{operation.CordonNode{Node: "a"}, "let a claim seats again; it has 1 seat"},
+				{operation.ReleaseSeat{Handle: seat}, seat + ": release it from a (epoch "},
+				{operation.FenceSeat{Handle: seat}, seat + ": fence a (epoch "},
+				{operation.PauseSeat{Handle: seat}, seat + ": hold its mail"},
+				{operation.ResumeSeat{Handle: seat}, seat + ": change nothing"},
 			} {
 				if done, err := ask(true, c.op); err != nil || !strings.HasPrefix(done.Would, c.want) {
 					t.Errorf("%+v: it would %q (%v), want %q", c.op, done.Would, err, c.want)
 				}
 			}
-			for _, op := range []graph.Operation{
-				graph.MoveSeat{Handle: seat, To: "a"}, graph.MoveSeat{Handle: seat, To: "b"}, graph.MoveSeat{Handle: seat, To: "c"},
-				graph.ReleaseSeat{Handle: "nobody"}, graph.FenceSeat{Handle: "nobody"}, graph.PauseSeat{Handle: "nobody"},
-				graph.DrainNode{Node: "c", Deadline: time.Minute}, graph.RetireMailbox{Handle: seat, Now: true},
-				graph.ReplayParked{Handle: seat}, graph.DropParked{Handle: seat, Positions: []uint64{7}},
-				graph.DropWaiting{Handle: seat, Positions: []uint64{7}},
+			for _, op := range []operation.Operation{
+				operation.MoveSeat{Handle: seat, To: "a"}, operation.MoveSeat{Handle: seat, To: "b"}, operation.MoveSeat{Handle: seat, To: "c"},
+				operation.ReleaseSeat{Handle: "nobody"}, operation.FenceSeat{Handle: "nobody"}, operation.PauseSeat{Handle: "nobody"},
+				operation.DrainNode{Node: "c", Deadline: time.Minute}, operation.RetireMailbox{Handle: seat, Now: true},
+				operation.ReplayParked{Handle: seat}, operation.DropParked{Handle: seat, Positions: []uint64{7}},
+				operation.DropWaiting{Handle: seat, Positions: []uint64{7}},
 			} {
 				_, would := ask(true, op)
 				_, does := ask(false, op)
@@ -131,7 +132,7 @@ func TestDryRunOfAnOlderHolder(t *testing.T) {
 			}
 		})()
 		release := func(dry bool) error {
-			_, err := a.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "x", DryRun: dry}, graph.ReleaseSeat{Handle: seat})
+			_, err := a.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "x", DryRun: dry}, operation.ReleaseSeat{Handle: seat})
 			return err
 		}
 		if err := release(true); !errcode.Is(err, errcode.UnknownCommand) || acted.Load() != 0 {

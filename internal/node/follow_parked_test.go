@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 )
 
 func TestFollowEndsAtParkedMail(t *testing.T) {
@@ -23,17 +23,17 @@ func TestFollowEndsAtParkedMail(t *testing.T) {
 		d.api(get, "", failed)
 		d.graphql(`{lastCompletion(handle: "support", eventId: "q") {why}}`, "was parked")
 
-		operate := func(op graph.Operation) {
-			if _, err := d.node.Operator().Operate(t.Context(), graph.Act{Actor: "ops", Reason: "test"}, op); err != nil {
+		operate := func(op operation.Operation) {
+			if _, err := d.node.Operator().Operate(t.Context(), operation.Act{Actor: "ops", Reason: "test"}, op); err != nil {
 				t.Fatal(err)
 			}
 			d.Advance(time.Second)
 		}
-		operate(graph.PauseSeat{Handle: "support"})
-		operate(graph.ReplayParked{Handle: "support"})
+		operate(operation.PauseSeat{Handle: "support"})
+		operate(operation.ReplayParked{Handle: "support"})
 		d.api(get, "", `404`) // the work goes on
 		answer(events.A2AMessage)
-		operate(graph.ResumeSeat{Handle: "support"})
+		operate(operation.ResumeSeat{Handle: "support"})
 		d.api(get, "", `200 .*re: yes`)
 	})
 }

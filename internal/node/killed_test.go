@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat"
@@ -108,14 +108,14 @@ func TestPausedSeatsNodeIsKilled(t *testing.T) {
 		a, b := boot(t, f, "a", fleettest.Echoes(4, ""), nil), boot(t, f, "b", nil, nil)
 		awaitShares(t, time.Minute, []*hosted{a, b}, 2, 2)
 		held, free := a.Host().Held()[0], a.Host().Held()[1]
-		operate := func(op graph.Operation) {
+		operate := func(op operation.Operation) {
 			t.Helper()
-			if _, err := b.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "a look at its mail"}, op); err != nil {
+			if _, err := b.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "a look at its mail"}, op); err != nil {
 				t.Fatal(err)
 			}
 			f.Advance(time.Second)
 		}
-		operate(graph.PauseSeat{Handle: held})
+		operate(operation.PauseSeat{Handle: held})
 		mailTo(t, f, held, "before")
 		f.Advance(time.Second)
 		a.twin.Kill()
@@ -128,7 +128,7 @@ func TestPausedSeatsNodeIsKilled(t *testing.T) {
 			t.Errorf("%d turns were started on the paused seat", n)
 		}
 
-		operate(graph.ResumeSeat{Handle: held})
+		operate(operation.ResumeSeat{Handle: held})
 		for _, id := range []string{"before", "after"} {
 			if done := awaitDone(t, f, held, id); done.Attempts != 1 || done.Owner.NodeID() != "b" {
 				t.Errorf("%s after the resume: %+v; want it run by b, once", id, done)

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
@@ -28,7 +28,7 @@ func TestLateCommandMeansItsTenure(t *testing.T) {
 		answer := make(chan error)
 		b.twin.Conn.Faults.Delay(5 * time.Second)
 		go func() {
-			_, err := b.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "x"}, graph.ReleaseSeat{Handle: handle})
+			_, err := b.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "x"}, operation.ReleaseSeat{Handle: handle})
 			answer <- err
 		}()
 		synctest.Wait()

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node"
@@ -58,7 +58,7 @@ func TestRemovedSeatsMailboxIsRetired(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		_, err := h.Deps().Operator.Operate(ctx, graph.Act{Actor: "ops", Reason: "no"}, graph.RetireMailbox{Handle: fleettest.SeatName(1), Now: true})
+		_, err := h.Deps().Operator.Operate(ctx, operation.Act{Actor: "ops", Reason: "no"}, operation.RetireMailbox{Handle: fleettest.SeatName(1), Now: true})
 		if !errcode.Is(err, errcode.SeatPresent) {
 			t.Errorf("retired while the company has the seat: %v", err)
 		}
@@ -152,7 +152,7 @@ func TestRetirementLogsUnansweredQuestions(t *testing.T) {
 		if _, err := h.Store.Stream(events.StreamMail).Append(t.Context(), w); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := h.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "gone for good"}, graph.RetireMailbox{Handle: gone, Now: true}); err != nil {
+		if _, err := h.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "gone for good"}, operation.RetireMailbox{Handle: gone, Now: true}); err != nil {
 			t.Fatal(err)
 		}
 		if h.logs.Count(`msg=question_not_answered seat=`+gone+` asker=`+asker+` `) != 1 {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/client"
@@ -251,7 +252,7 @@ func TestMemoryOfARemovedSeat(t *testing.T) {
 		a.apply(t, onNodes("b"))
 		awaitShares(t, time.Minute, []*hosted{a}, 0)
 		synctest.Wait() // until the seat has left
-		_, forgot := a.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ada", Reason: "secret"}, graph.ForgetMemory{Handle: "of-a", Row: knowledge.NoteID("one")})
+		_, forgot := a.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ada", Reason: "secret"}, operation.ForgetMemory{Handle: "of-a", Row: knowledge.NoteID("one")})
 		_, listed := client.Ask[struct{ Memory json.RawMessage }](t.Context(), a.client(t), `{ memory(handle: "of-a") { totalCount } }`, nil)
 		for _, err := range []error{forgot, listed} {
 			if err == nil || !strings.Contains(err.Error(), "has no seat \"of-a\"") || !strings.Contains(err.Error(), "put its role back") {
@@ -274,9 +275,9 @@ func TestForgottenByAPerson(t *testing.T) {
 		if err := remember(); err != nil {
 			t.Fatal(err)
 		}
-		op := graph.ForgetMemory{Handle: "of-a", Row: knowledge.NoteID(text)}
+		op := operation.ForgetMemory{Handle: "of-a", Row: knowledge.NoteID(text)}
 		forget := func(dry bool) (graph.Done, error) {
-			return b.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ada", Reason: "secret", DryRun: dry}, op)
+			return b.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ada", Reason: "secret", DryRun: dry}, op)
 		}
 		if done, err := forget(true); err != nil || !strings.Contains(done.Would, "forget note-") {
 			t.Errorf("a dry run: %+v, %v", done, err)

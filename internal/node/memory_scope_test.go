@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/identity"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
@@ -111,10 +112,10 @@ roles:
 					t.Fatal(err)
 				}
 			}
-			move := graph.MoveSeat{Handle: pick("support", "depot")}
+			move := operation.MoveSeat{Handle: pick("support", "depot")}
 			f.Until(func() bool {
 				move.To = pick("a", "b", "c")
-				_, err := a.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "x"}, move)
+				_, err := a.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "x"}, move)
 				return err == nil
 			})
 			f.Advance(2 * time.Minute)
@@ -153,7 +154,7 @@ func TestM2OperatorDropsAnUnreadableRow(t *testing.T) {
 		b := boot(t, f, "b", nil, nil)
 		mailTo(t, f, seat, "order")
 		forget := func(id events.RowID, dry bool) error {
-			_, err := b.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "x", DryRun: dry}, graph.ForgetMemory{Handle: seat, Row: id})
+			_, err := b.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "x", DryRun: dry}, operation.ForgetMemory{Handle: seat, Row: id})
 			return err
 		}
 		if err := forget(row, true); err != nil {

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -141,11 +141,11 @@ func TestDeputyDecidesWithAToken(t *testing.T) {
 	inNoticeShop(t, func(t *testing.T, s *noticeShop) {
 		s.customerWrites("c", "Refund A-17")
 		card, _ := s.await("ada", 1)
-		op := graph.DecideJob{ID: s.find(regexp.MustCompile(`(job-\w+)`), card), Verb: "approve", Named: true}
-		if _, err := s.nodes["a"].Operator().Operate(t.Context(), graph.Act{Actor: "eve"}, op); !errcode.Is(err, errcode.NotYours) {
+		op := operation.DecideJob{ID: s.find(regexp.MustCompile(`(job-\w+)`), card), Verb: "approve", Named: true}
+		if _, err := s.nodes["a"].Operator().Operate(t.Context(), operation.Act{Actor: "eve"}, op); !errcode.Is(err, errcode.NotYours) {
 			t.Errorf("eve got %v", err)
 		}
-		if _, err := s.nodes["a"].Operator().Operate(t.Context(), graph.Act{Actor: "bob"}, op); err != nil {
+		if _, err := s.nodes["a"].Operator().Operate(t.Context(), operation.Act{Actor: "bob"}, op); err != nil {
 			t.Errorf("bob got %v", err)
 		}
 		s.expectWork(1, 1)

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
@@ -42,7 +42,7 @@ func TestReplayOfAllLeavesOutWhatIsNotWhole(t *testing.T) {
 		}
 		fleettest.Eventually(t, 30*time.Second, "both are parked", func() bool { return len(parked(t)) == 2 })
 
-		all, by := graph.ReplayParked{Handle: seat}, graph.Act{Actor: "ops", Reason: "mended"}
+		all, by := operation.ReplayParked{Handle: seat}, operation.Act{Actor: "ops", Reason: "mended"}
 		if _, err := h.Deps().Operator.Operate(t.Context(), by, all); err != nil {
 			t.Errorf("replay of all: %v", err)
 		}
@@ -53,7 +53,7 @@ func TestReplayOfAllLeavesOutWhatIsNotWhole(t *testing.T) {
 			if p.Clipped {
 				continue
 			}
-			if _, err := h.Deps().Operator.Operate(t.Context(), by, graph.DropParked{Handle: seat, Positions: []uint64{p.Position}}); err != nil && p.Decided == nil {
+			if _, err := h.Deps().Operator.Operate(t.Context(), by, operation.DropParked{Handle: seat, Positions: []uint64{p.Position}}); err != nil && p.Decided == nil {
 				t.Fatal(err)
 			}
 		}
@@ -100,7 +100,7 @@ func TestParkedMailAgesOut(t *testing.T) {
 			}
 		}
 
-		if _, err := h.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "mended"}, graph.ReplayParked{Handle: seat}); err != nil {
+		if _, err := h.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "mended"}, operation.ReplayParked{Handle: seat}); err != nil {
 			t.Errorf("replay of all: %v", err)
 		}
 		fleettest.Eventually(t, 30*time.Second, "the younger one was sent again, and is parked again", func() bool { return len(parked()) == 3 })
@@ -158,7 +158,7 @@ func TestNoReplayToARemovedSeat(t *testing.T) {
 			return !listed
 		})
 		sent := newest()
-		_, err := other.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "mended"}, graph.ReplayParked{Handle: removed})
+		_, err := other.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "mended"}, operation.ReplayParked{Handle: removed})
 		if !errcode.Is(err, errcode.UnknownSeat) {
 			t.Errorf("the replay was answered with %v", err)
 		}

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
@@ -25,11 +25,11 @@ func TestCommandAfterStandstill(t *testing.T) {
 		h.StandStill(time.Hour)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		by := graph.Act{Actor: "ops", Reason: "x"}
-		for _, op := range []graph.Operation{
-			graph.FenceSeat{Handle: handle}, graph.PauseSeat{Handle: handle}, graph.ResumeSeat{Handle: handle},
-			graph.ReleaseSeat{Handle: handle}, graph.CordonNode{Node: "a", On: true}, graph.DrainNode{Node: "a", Deadline: time.Minute},
-			graph.RetireMailbox{Handle: handle},
+		by := operation.Act{Actor: "ops", Reason: "x"}
+		for _, op := range []operation.Operation{
+			operation.FenceSeat{Handle: handle}, operation.PauseSeat{Handle: handle}, operation.ResumeSeat{Handle: handle},
+			operation.ReleaseSeat{Handle: handle}, operation.CordonNode{Node: "a", On: true}, operation.DrainNode{Node: "a", Deadline: time.Minute},
+			operation.RetireMailbox{Handle: handle},
 		} {
 			if _, err := h.Deps().Operator.Operate(ctx, by, op); !errcode.Is(err, errcode.TooLate) {
 				t.Errorf("%T: got %v", op, err)

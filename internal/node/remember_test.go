@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
@@ -106,7 +106,7 @@ func TestMemoryOfAMovingSeat(t *testing.T) {
 			} else {
 				to := map[string]string{"a": "b", "b": "c", "c": "a"}[from]
 				f.Until(func() bool { // a node that was just started may not be there yet
-					_, err := nodes[from].Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "x"}, graph.MoveSeat{Handle: seat, To: to})
+					_, err := nodes[from].Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "x"}, operation.MoveSeat{Handle: seat, To: to})
 					return err == nil
 				})
 				f.Until(func() bool { return nodes[to].held() == 1 })

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 )
 
@@ -71,7 +71,7 @@ func TestRequesterOfAQuestionToARemovedSeat(t *testing.T) {
 		s.expect("support:42")
 		s.node.apply(t, regexp.MustCompile(`.*handle: billing.*\n`).ReplaceAll([]byte(userShopDoc), nil))
 		s.Until(func() bool {
-			_, err := s.node.Operator().Operate(t.Context(), graph.Act{Actor: "ops", Reason: "gone"}, graph.RetireMailbox{Handle: "billing", Now: true})
+			_, err := s.node.Operator().Operate(t.Context(), operation.Act{Actor: "ops", Reason: "gone"}, operation.RetireMailbox{Handle: "billing", Now: true})
 			return err == nil
 		})
 		s.expect("support:42")

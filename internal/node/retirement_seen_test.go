@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/fleet/duty"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
@@ -146,7 +146,7 @@ func TestFleetShowsARetirementsHolder(t *testing.T) {
 		held := a.holdRetirements(t)
 		ended := make(chan error, 1)
 		go func() {
-			_, err := a.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "gone for good"}, graph.RetireMailbox{Handle: gone, Now: true})
+			_, err := a.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "gone for good"}, operation.RetireMailbox{Handle: gone, Now: true})
 			ended <- err
 		}()
 		<-held.at

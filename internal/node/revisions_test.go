@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
@@ -106,18 +106,18 @@ func TestUnreadableRevision(t *testing.T) {
 				`mutation($h: ID!) { sendMessage(handle: $h, type: "note", data: {}) { id } }`, map[string]any{"h": fleettest.SeatName(2)})
 			return err
 		}
-		pause := graph.PauseSeat{Handle: fleettest.SeatName(2)}
+		pause := operation.PauseSeat{Handle: fleettest.SeatName(2)}
 		if err := send(); err != nil {
 			t.Errorf("it takes no mail for a seat that it does not know: %v", err)
 		}
-		if _, err := h.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "r"}, pause); err != nil {
+		if _, err := h.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "r"}, pause); err != nil {
 			t.Errorf("it does not pause a seat that it does not know: %v", err)
 		}
 		h.twin.Conn.Faults.CutOff(true)
 		if err := send(); err == nil || !strings.Contains(err.Error(), "cannot tell now") {
 			t.Errorf("cut off, it answers %v", err)
 		}
-		if _, err := h.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "r"}, pause); !errors.Is(err, events.ErrUnavailable) {
+		if _, err := h.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "r"}, pause); !errors.Is(err, events.ErrUnavailable) {
 			t.Errorf("cut off, it answers a pause with %v", err)
 		}
 		h.twin.Conn.Faults.CutOff(false)

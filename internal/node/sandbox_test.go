@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -150,8 +150,8 @@ func (f *sandboxFleet) count(st events.Stream, filter string) (n uint64) {
 	return n
 }
 
-func (f *sandboxFleet) operate(op graph.Operation) error {
-	_, err := f.a.Up().Operator().Operate(f.t.Context(), graph.Act{Actor: "ada", Reason: "test"}, op)
+func (f *sandboxFleet) operate(op operation.Operation) error {
+	_, err := f.a.Up().Operator().Operate(f.t.Context(), operation.Act{Actor: "ada", Reason: "test"}, op)
 	return err
 }
 
@@ -264,7 +264,7 @@ func TestWaitingJobsCostNothing(t *testing.T) {
 	})
 }
 
-var retireDev = graph.RetireMailbox{Handle: "dev", Now: true}
+var retireDev = operation.RetireMailbox{Handle: "dev", Now: true}
 
 // TestRetirementEndsJobsInEveryState: sandboxes are stopped, askers are answered, and only the ends of jobs are left (R1, R7).
 func TestRetirementEndsJobsInEveryState(t *testing.T) {
@@ -291,7 +291,7 @@ func TestRetirementEndsJobsInEveryState(t *testing.T) {
 			f.must(err)
 		}
 		f.Advance(10 * time.Second)
-		if err := f.operate(graph.DecideJob{ID: running.ID(), Verb: "cancel"}); !errcode.Is(err, errcode.NoHolder) {
+		if err := f.operate(operation.DecideJob{ID: running.ID(), Verb: "cancel"}); !errcode.Is(err, errcode.NoHolder) {
 			t.Errorf("a decision without a holder: %v", err)
 		}
 

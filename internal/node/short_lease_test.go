@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
 
@@ -25,7 +25,7 @@ func TestLeaseTTLReachesTheClaimAndIsAtMostTheFleets(t *testing.T) {
 		if claim := f.Tenures(seat)[0]; claim.TTL != 6000 {
 			t.Errorf("the claim is %+v", claim)
 		}
-		done, err := h.Deps().Operator.Apply(t.Context(), graph.Act{Actor: "ops", Reason: "longer"}, string(doc("46s")), nil, false)
+		done, err := h.Deps().Operator.Apply(t.Context(), operation.Act{Actor: "ops", Reason: "longer"}, string(doc("46s")), nil, false)
 		if err != nil || len(done.Problems) != 1 || done.Revision != 0 {
 			t.Errorf("apply above the fleet's TTL: %+v, %v", done, err)
 		}

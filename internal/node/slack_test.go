@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 )
 
@@ -166,7 +166,7 @@ func TestSlackThroughQuestionsAndJobs(t *testing.T) {
 		removed := d.mention("U1", "C5", "", "ask ada")
 		d.node.apply(t, []byte(frontDeskColleagues))
 		d.Until(func() bool {
-			_, err := d.node.Operator().Operate(t.Context(), graph.Act{Actor: "ops", Reason: "gone"}, graph.RetireMailbox{Handle: "support", Now: true})
+			_, err := d.node.Operator().Operate(t.Context(), operation.Act{Actor: "ops", Reason: "gone"}, operation.RetireMailbox{Handle: "support", Now: true})
 			return err == nil
 		})
 		d.expectPosts("C5", removed, slackNotice, slackApology)

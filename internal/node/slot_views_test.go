@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
@@ -97,7 +97,7 @@ func TestSlotViews(t *testing.T) {
 		f.ofB.Silence(false)
 
 		// A closed node still names its sandbox.
-		if _, err := f.b.Operator().Operate(t.Context(), graph.Act{Actor: "ada", Reason: "test"}, graph.CordonNode{Node: "b", On: true}); err != nil {
+		if _, err := f.b.Operator().Operate(t.Context(), operation.Act{Actor: "ada", Reason: "test"}, operation.CordonNode{Node: "b", On: true}); err != nil {
 			t.Fatal(err)
 		}
 		f.Advance(time.Second)

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -44,7 +44,7 @@ func TestF4StopOfASilentNode(t *testing.T) {
 
 		a.twin.Conn.Faults.CutOff(true)
 		ops := b.Deps().Operator
-		done, err := ops.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "r"}, graph.PauseSeat{Handle: seat, StopTurn: true})
+		done, err := ops.Operate(t.Context(), operation.Act{Actor: "ops", Reason: "r"}, operation.PauseSeat{Handle: seat, StopTurn: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
@@ -100,7 +101,7 @@ func TestTranscriptOfAMovingSeat(t *testing.T) {
 		hears("a three", 500*time.Millisecond)
 
 		f.Until(func() bool { // b may not be there yet
-			_, err := c.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ann", Reason: "x"}, graph.MoveSeat{Handle: seat, To: "b"})
+			_, err := c.Deps().Operator.Operate(t.Context(), operation.Act{Actor: "ann", Reason: "x"}, operation.MoveSeat{Handle: seat, To: "b"})
 			return err == nil
 		})
 		awaitShares(t, time.Minute, []*hosted{a, b, c}, 0, 1, 0)

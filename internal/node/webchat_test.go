@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events/streams"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/node"
 )
@@ -85,7 +85,7 @@ func TestWebChatThroughJobsAndKills(t *testing.T) {
 		d.expectChat(lee, slackApology, slackNotice, "(person)")
 		d.node.apply(t, []byte(frontDeskColleagues))
 		d.Until(func() bool {
-			_, err := d.node.Operator().Operate(t.Context(), graph.Act{Actor: "ops", Reason: "gone"}, graph.RetireMailbox{Handle: "support", Now: true})
+			_, err := d.node.Operator().Operate(t.Context(), operation.Act{Actor: "ops", Reason: "gone"}, operation.RetireMailbox{Handle: "support", Now: true})
 			return err == nil
 		})
 		if left, err := d.Conn.Stream(streams.Chats).Subjects(t.Context(), d.Subjects.Prefix()+".chats.support.>"); err != nil || len(left) > 0 {

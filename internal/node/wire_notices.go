@@ -7,8 +7,8 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/internal/channel/notify"
@@ -37,8 +37,8 @@ func (n *Node) wireNotices(
 			}
 		},
 		Decide: func(ctx context.Context, d job.Decision) error {
-			op := graph.DecideJob{ID: d.ID, Verb: string(d.Verb), Text: d.Text, Launch: d.Launch, Named: d.Named}
-			_, err := n.operator.Operate(ctx, graph.Act{Actor: d.By, Reason: d.Reason}, op)
+			op := operation.DecideJob{ID: d.ID, Verb: string(d.Verb), Text: d.Text, Launch: d.Launch, Named: d.Named}
+			_, err := n.operator.Operate(ctx, operation.Act{Actor: d.By, Reason: d.Reason}, op)
 			return err
 		},
 		Sends:   func(handle string) bool { return n.host.Has(handle) || standIn.Active() },

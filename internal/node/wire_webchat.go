@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
@@ -51,7 +51,7 @@ func (n *Node) wireWebChat(
 func (n *Node) askForPerson(ctx context.Context, from events.Mail) error {
 	from.Baggage.Chain = from.ChainAt(0)
 	in := job.Intervention{Verb: job.AskForPerson, Conversation: from.Conversation, Customer: new(job.CustomerOf(from, time.Now()))}
-	_, err := n.operator.Operate(ctx, graph.Act{Actor: "web"}, graph.Intervene{Handle: from.Handle, Intervention: in})
+	_, err := n.operator.Operate(ctx, operation.Act{Actor: "web"}, operation.Intervene{Handle: from.Handle, Intervention: in})
 	if errcode.Is(err, errcode.NoHolder, errcode.HolderUnavailable) { // the visitor is to try again
 		return fmt.Errorf("%w: %s", events.ErrUnavailable, err.Error())
 	}

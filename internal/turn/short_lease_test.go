@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
@@ -106,8 +106,8 @@ func (s *till) boot(id string) *nodetest.Node {
 func (s *till) approve() {
 	s.Until(func() bool { return s.done("order") })
 	c, _ := completed(s.t, s.Fleet, "order")
-	decision := graph.DecideJob{ID: strings.TrimSuffix(c.Next, ".finished"), Verb: "approve", Admin: true}
-	if _, err := s.first.Up().Operator().Operate(s.t.Context(), graph.Act{Actor: "ann", Reason: "it is due"}, decision); err != nil {
+	decision := operation.DecideJob{ID: strings.TrimSuffix(c.Next, ".finished"), Verb: "approve", Admin: true}
+	if _, err := s.first.Up().Operator().Operate(s.t.Context(), operation.Act{Actor: "ann", Reason: "it is due"}, decision); err != nil {
 		s.t.Fatal(err)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
 	"github.com/seat-tenure/tenure/test/sim"
 )
@@ -156,7 +156,7 @@ func TestAQuickLossChargesWhatTheCommandHasStated(t *testing.T) {
 	for _, role := range []string{"host", "holder"} {
 		playLoss(t, withCheckpoint, false, func(w lossStory) {
 			if w.nodeOf("holder") == w.nodeOf("waiter") { // one of the two has to survive
-				w.ask(sim.Move, graph.MoveSeat{Handle: "s0", To: w.nodeOf("host")})
+				w.ask(sim.Move, operation.MoveSeat{Handle: "s0", To: w.nodeOf("host")})
 				w.pass(time.Minute)
 			}
 
@@ -227,7 +227,7 @@ func TestLostAfterIsWaitedOnce(t *testing.T) {
 		"the holder's node restarts": func(w lossStory) {
 			holder := w.nodeOf("holder")
 			w.takeAway(holder, sim.Crash, time.Second)
-			w.after(90*time.Second, func() { w.ask(sim.Move, graph.MoveSeat{Handle: "s0", To: holder}) })
+			w.after(90*time.Second, func() { w.ask(sim.Move, operation.MoveSeat{Handle: "s0", To: holder}) })
 		},
 	}
 

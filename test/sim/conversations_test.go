@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
@@ -93,7 +94,7 @@ func (w *world) interrupt(seat string) {
 	}
 	d := turns[i]
 	w.conversations.interrupted.Store(seat+" "+d.Conversation, true)
-	w.ask(sim.Interrupt, graph.StopConversation{Handle: seat, Conversation: d.Conversation}, func(graph.Done) {
+	w.ask(sim.Interrupt, operation.StopConversation{Handle: seat, Conversation: d.Conversation}, func(graph.Done) {
 		if w.judge.Superseded(d) {
 			return // the stop goes to the holder, and a former one does not learn of it
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/badgerstore"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node"
 )
@@ -76,7 +76,7 @@ func claimUnderFaults(t *testing.T, n uint64, seats, mails int) {
 			case fault == 5:
 				o.disks["b"].fail([]error{nil, badgerstore.ErrFull}[draw.IntN(2)])
 			case fault == 6:
-				_ = o.operate(at, graph.ReleaseSeat{Handle: seat}) // refused while it has no holder
+				_ = o.operate(at, operation.ReleaseSeat{Handle: seat}) // refused while it has no holder
 			}
 			o.send(seat, fmt.Sprint(i))
 			o.Advance(time.Duration(draw.IntN(2)*draw.IntN(1500)) * time.Millisecond)
@@ -179,7 +179,7 @@ func TestEstateWritesSurviveTheirTurn(t *testing.T) {
 				case "crashes":
 					o.crash("a")
 				case "is fenced":
-					o.check(o.operate(o.nodes["a"], graph.FenceSeat{Handle: "s0"}))
+					o.check(o.operate(o.nodes["a"], operation.FenceSeat{Handle: "s0"}))
 				}
 				o.await("the mail is done", func() bool { return o.attempts("s0", "m") > 0 })
 				if tasks, first := o.tasks("b"), <-got; len(got) != 1 || <-got != first || len(tasks) != 2 || tasks[0].Version != 2 || !tasks[1].Ready {

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/records"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node"
@@ -71,7 +71,7 @@ func TestEstateRetentionDoesNotWaitForARemovedNode(t *testing.T) {
 			return err == nil && a.Node == "b"
 		})
 
-		_, err := o.nodes["a"].Up().Operator().Operate(t.Context(), byScript, graph.RemoveNode{Node: "b"})
+		_, err := o.nodes["a"].Up().Operator().Operate(t.Context(), byScript, operation.RemoveNode{Node: "b"})
 		o.check(err)
 		o.await("the old versions are purged", func() bool { return o.versionsKept("p") == 1 })
 	})
@@ -163,7 +163,7 @@ func TestEstatePromotesSharedSkills(t *testing.T) {
 		o.Advance(o.TTL)
 		for name, seats := range map[string][]string{"release notes": {"s0", "s1", "s2"}, "private": {"s1", "s2", "s3"}} {
 			for _, seat := range seats {
-				o.check(o.operate(o.nodes["a"], graph.TeachSkill{Handle: seat, Name: name, Body: "As " + seat + " does."}))
+				o.check(o.operate(o.nodes["a"], operation.TeachSkill{Handle: seat, Name: name, Body: "As " + seat + " does."}))
 			}
 		}
 		o.start("b")

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/records"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node"
 )
@@ -138,7 +138,7 @@ func TestTasksOfARetiredSeatAreReopened(t *testing.T) {
 				o.start("a")
 				a := o.nodes["a"]
 				o.await("the seats run", func() bool { return len(a.Held()) == 2 })
-				o.check(o.operate(a, graph.PauseSeat{Handle: "s1"}))
+				o.check(o.operate(a, operation.PauseSeat{Handle: "s1"}))
 				o.do("a", addTask("before", "s1"))
 				o.Advance(time.Second)
 				o.revise("s1", "s2")
@@ -146,7 +146,7 @@ func TestTasksOfARetiredSeatAreReopened(t *testing.T) {
 				if o.Advance(time.Second); estateFails {
 					a.Conn.Faults.Refuse(events.StreamEstate, "*.estate.task.*", 1, errcode.New(errcode.EstateFull, "test"))
 				}
-				o.check(o.operate(a, graph.RetireMailbox{Handle: "s1", Now: true}))
+				o.check(o.operate(a, operation.RetireMailbox{Handle: "s1", Now: true}))
 				o.revise("s2", "s1")
 				o.await("s1 is back", func() bool { return slices.Contains(a.Held(), "s1") })
 				if owned := o.tasks("a")[0].Owner != nil; owned != estateFails || (o.logged("tasks_not_reopened") > 0) != estateFails {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -30,7 +31,7 @@ func (w *world) happen(s sim.Step) {
 	case sim.Upgrade:
 		w.upgrade()
 	case sim.Expel:
-		w.ask(s.Do, graph.RemoveNode{Node: s.Node})
+		w.ask(s.Do, operation.RemoveNode{Node: s.Node})
 	case sim.Join:
 		if p == nil || !p.running() {
 			w.boot(s.Node)
@@ -139,10 +140,10 @@ func (w *world) befall(p *process, s sim.Step) {
 		}
 		p.mu.Unlock()
 	case sim.Cordon:
-		w.ask(s.Do, graph.CordonNode{Node: s.Node, On: true})
+		w.ask(s.Do, operation.CordonNode{Node: s.Node, On: true})
 		w.after(s.For, func() { w.uncordon(p) })
 	case sim.Drain:
-		w.ask(s.Do, graph.DrainNode{Node: s.Node, Deadline: s.For})
+		w.ask(s.Do, operation.DrainNode{Node: s.Node, Deadline: s.For})
 		w.after(2*s.For, func() { w.uncordon(p) })
 	default:
 		panic(fmt.Sprintf("nobody does %q", s.Do))
@@ -184,7 +185,7 @@ func (w *world) intrude(s sim.Step) {
 
 // ask lets an operator want something of the fleet, by way of any node. It may take its time,
 // or be refused.
-func (w *world) ask(verb sim.Verb, op graph.Operation, onSuccess ...func(graph.Done)) {
+func (w *world) ask(verb sim.Verb, op operation.Operation, onSuccess ...func(graph.Done)) {
 	if p := w.nextAsked(); p != nil {
 		by := p.Up().Operator()
 		w.acts.Go(func() {
@@ -226,14 +227,14 @@ func (w *world) answered(verb sim.Verb, err error) {
 	}
 }
 
-var byScript = graph.Act{Actor: "ops", Reason: "as the script says"}
+var byScript = operation.Act{Actor: "ops", Reason: "as the script says"}
 
 // uncordon insists: a fleet of cordoned nodes comes to no rest.
 func (w *world) uncordon(p *process) {
 	w.acts.Go(func() {
 		for p.running() {
 			if n := p.Up(); n != nil {
-				if _, err := n.Operator().Operate(w.ctx, byScript, graph.CordonNode{Node: p.ID}); err == nil {
+				if _, err := n.Operator().Operate(w.ctx, byScript, operation.CordonNode{Node: p.ID}); err == nil {
 					return
 				}
 			}
@@ -273,9 +274,9 @@ func (w *world) operate(s sim.Step) {
 		w.answered(s.Do, err)
 		w.after(s.For, func() { _, _ = w.f.Op.Resume(w.ctx, s.Seat, "as the script says", "ops") })
 	case sim.Release:
-		w.ask(s.Do, graph.ReleaseSeat{Handle: s.Seat})
+		w.ask(s.Do, operation.ReleaseSeat{Handle: s.Seat})
 	default:
-		w.ask(s.Do, graph.MoveSeat{Handle: s.Seat, To: s.To})
+		w.ask(s.Do, operation.MoveSeat{Handle: s.Seat, To: s.To})
 	}
 }
 

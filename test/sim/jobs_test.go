@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -89,6 +89,6 @@ func (w *world) decideJobs() {
 			})
 			continue
 		}
-		w.ask("decide", graph.DecideJob{ID: j.ID(), Verb: verb, Text: "yes", Launch: j.Sandbox.Launch, Admin: true})
+		w.ask("decide", operation.DecideJob{ID: j.ID(), Verb: verb, Text: "yes", Launch: j.Sandbox.Launch, Admin: true})
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/test/sim"
 )
 
@@ -165,7 +165,7 @@ func (w *placers) suffer(p *process, s sim.Step, draw *rand.Rand) {
 		w.launches.saw("frozen " + role)
 		w.befall(p, s)
 	case sim.Move:
-		w.ask(s.Do, graph.MoveSeat{Handle: fmt.Sprint("s", draw.IntN(2)), To: p.ID})
+		w.ask(s.Do, operation.MoveSeat{Handle: fmt.Sprint("s", draw.IntN(2)), To: p.ID})
 	default:
 		w.befall(p, s)
 	}
@@ -177,9 +177,9 @@ func (w *placers) decide(mayCancel bool) {
 		draw := drawFor(w.script.Seed, "decide", i, time.Now().Unix())
 		switch {
 		case mayCancel && draw.IntN(60) == 0:
-			w.ask("cancel", graph.DecideJob{ID: j.ID(), Verb: "cancel", Admin: true})
+			w.ask("cancel", operation.DecideJob{ID: j.ID(), Verb: "cancel", Admin: true})
 		case j.State == events.JobWaiting && draw.IntN(2) == 0:
-			w.ask("answer", graph.DecideJob{ID: j.ID(), Verb: "answer", Text: "main", Launch: j.Sandbox.Launch, Admin: true})
+			w.ask("answer", operation.DecideJob{ID: j.ID(), Verb: "answer", Text: "main", Launch: j.Sandbox.Launch, Admin: true})
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
 	"github.com/seat-tenure/tenure/internal/job/gitmirror/mirrortest"
 )
@@ -106,7 +106,7 @@ func (w *publishers) meddle() {
 
 	for _, j := range w.jobs(func(j job.Record) bool { return j.Push.Due }) {
 		if draw.IntN(150) == 0 {
-			w.ask("cancel", graph.DecideJob{ID: j.ID(), Verb: "cancel", Admin: true})
+			w.ask("cancel", operation.DecideJob{ID: j.ID(), Verb: "cancel", Admin: true})
 		} else if !j.Push.Pushed && draw.IntN(40) == 0 {
 			w.strike(w.nodes[j.Sandbox.Node], draw)
 		}

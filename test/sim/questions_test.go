@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
@@ -82,7 +83,7 @@ func (a agent) reflect(ctx context.Context, req runner.Request, calls runner.Cal
 func (w *world) drop(s sim.Step) {
 	for range s.Times {
 		if seat, seq := w.judge.ChooseDrop(); seq != 0 {
-			w.ask(s.Do, graph.DropWaiting{Handle: seat, Positions: []uint64{seq}}, func(graph.Done) { w.judge.Dropped(seq, time.Now()) })
+			w.ask(s.Do, operation.DropWaiting{Handle: seat, Positions: []uint64{seq}}, func(graph.Done) { w.judge.Dropped(seq, time.Now()) })
 		}
 	}
 }

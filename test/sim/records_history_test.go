@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -93,7 +93,7 @@ func TestForgottenTurnLeavesTheHistory(t *testing.T) {
 		}
 		stored, _ := s.records().Exchanges(t.Context(), "support", "", "c", nil)
 		key := turn.WorkKey([]string{"1"})
-		if err := s.operate(s.holder(), graph.ForgetMemory{Handle: "support", Row: events.NewRowID(events.KindEpisode, key)}); err != nil {
+		if err := s.operate(s.holder(), operation.ForgetMemory{Handle: "support", Row: events.NewRowID(events.KindEpisode, key)}); err != nil {
 			t.Fatal(err)
 		}
 		if left, _ := s.records().Exchanges(t.Context(), "support", "", "c", nil); len(left) != 1 {
@@ -127,7 +127,7 @@ func TestSeedsKeepHistoriesWithinScopes(t *testing.T) {
 					s.write(fmt.Sprint(i), "chat:"+customer, []string{"", "lobby", "lobby", "hall"}[draw.IntN(4)], "look:code-"+customer)
 					s.Advance(time.Duration(draw.IntN(300)) * time.Millisecond)
 					if draw.IntN(8) == 0 {
-						_ = s.operate(s.nodes["a"], graph.MoveSeat{Handle: "support", To: string(rune('a' + draw.IntN(2)))}) // refused if it is there
+						_ = s.operate(s.nodes["a"], operation.MoveSeat{Handle: "support", To: string(rune('a' + draw.IntN(2)))}) // refused if it is there
 					}
 				}
 				for i := range 24 {
@@ -161,7 +161,7 @@ func TestHistoryAroundAnApproval(t *testing.T) {
 			s.say("3", "chat:bo", "c", "third")
 			next := s.await("2").Next
 			id := strings.TrimSuffix(next, ".finished")
-			if err := s.operate(s.holder(), graph.DecideJob{ID: id, Verb: "approve", Admin: true}); err != nil {
+			if err := s.operate(s.holder(), operation.DecideJob{ID: id, Verb: "approve", Admin: true}); err != nil {
 				t.Fatal(err)
 			}
 			s.await(next)

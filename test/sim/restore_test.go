@@ -15,8 +15,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -276,11 +276,11 @@ func (w *restoring) pass(d time.Duration) {
 		if j.State != events.JobWaiting || w.draw.IntN(3) == 0 {
 			continue
 		}
-		decision := graph.DecideJob{ID: id, Verb: "approve", Admin: true}
+		decision := operation.DecideJob{ID: id, Verb: "approve", Admin: true}
 		if j.Why != "" {
 			decision.Verb = "deny"
 		}
-		_, _ = w.nodes[0].Up().Operator().Operate(w.t.Context(), graph.Act{Actor: person, Reason: "sim"}, decision) // or the next time
+		_, _ = w.nodes[0].Up().Operator().Operate(w.t.Context(), operation.Act{Actor: person, Reason: "sim"}, decision) // or the next time
 	}
 }
 

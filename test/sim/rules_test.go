@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
@@ -154,7 +154,7 @@ func (s *refunders) play(seed uint64) {
 	s.Advance(time.Duration(draw.IntN(400)) * time.Millisecond)
 	for id, n := range s.nodes {
 		if id != holder {
-			if err := s.operate(n, graph.MoveSeat{Handle: "support", To: id}); err != nil {
+			if err := s.operate(n, operation.MoveSeat{Handle: "support", To: id}); err != nil {
 				s.t.Fatal(err)
 			}
 		}
@@ -178,7 +178,7 @@ func (s *refunders) approveSome() {
 		s.t.Fatal(err)
 	}
 	for _, id := range waiting[:3] {
-		if err := s.operate(s.nodes[s.holder()], graph.DecideJob{ID: id, Verb: "approve", Admin: true}); err != nil {
+		if err := s.operate(s.nodes[s.holder()], operation.DecideJob{ID: id, Verb: "approve", Admin: true}); err != nil {
 			s.t.Fatal(err)
 		}
 		s.Until(func() bool { return s.attempts("support", id+".finished") > 0 })

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 )
 
 // TestSeedsKeepASharedCap: twenty seats on three nodes share a cap through moves, lost and late writes and, for even
@@ -35,9 +35,9 @@ func TestSeedsKeepASharedCap(t *testing.T) {
 					case fault == 2:
 						at.Conn.Faults.LandLate(events.StreamUsage, ">", 1, time.Duration(draw.IntN(9000))*time.Millisecond)
 					case fault == 3:
-						_ = s.operate(at, graph.ReleaseSeat{Handle: seat}) // refused while it has no holder
+						_ = s.operate(at, operation.ReleaseSeat{Handle: seat}) // refused while it has no holder
 					case fault < 7:
-						_ = s.operate(at, graph.MoveSeat{Handle: seat, To: id}) // or if the node has its share
+						_ = s.operate(at, operation.MoveSeat{Handle: seat, To: id}) // or if the node has its share
 					}
 				}
 				s.Advance(4 * s.TTL)
@@ -70,7 +70,7 @@ func TestCappedMailSurvivesMoves(t *testing.T) {
 			if len(s.nodes[to].Held()) > 0 {
 				to = "b"
 			}
-			s.Until(func() bool { return s.operate(s.nodes[to], graph.MoveSeat{Handle: "s0", To: to}) == nil })
+			s.Until(func() bool { return s.operate(s.nodes[to], operation.MoveSeat{Handle: "s0", To: to}) == nil })
 			s.Until(func() bool { return len(s.nodes[to].Held()) > 0 })
 		}
 		if s.tally() != 2*requestTokens || s.logged("budget_exhausted") != 2 {

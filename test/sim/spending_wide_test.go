@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 )
 
 // TestCapsBindAWideSeat: sixty conversations wait for a seat that may run sixteen turns, and that moves while it
@@ -37,7 +37,7 @@ func TestCapsBindAWideSeat(t *testing.T) {
 				if len(s.nodes[to].Held()) > 0 {
 					to = "b"
 				}
-				s.Until(func() bool { return s.operate(s.nodes[to], graph.MoveSeat{Handle: "s0", To: to}) == nil })
+				s.Until(func() bool { return s.operate(s.nodes[to], operation.MoveSeat{Handle: "s0", To: to}) == nil })
 				s.Advance(2 * s.TTL)
 				if got := s.tally() / requestTokens; got < c.least || got > c.most {
 					t.Errorf("%d requests under the cap, want %d to %d", got, c.least, c.most)

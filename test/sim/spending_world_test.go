@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
@@ -180,13 +180,13 @@ func (s *spenders) attempts(seat, id string) int {
 func (s *spenders) revise(old, with string) {
 	s.t.Helper()
 	s.document = strings.Replace(s.document, old, with, 1)
-	if _, err := s.nodes["a"].Up().Operator().Apply(s.t.Context(), graph.Act{Actor: "ann", Reason: "test"}, s.document, nil, false); err != nil {
+	if _, err := s.nodes["a"].Up().Operator().Apply(s.t.Context(), operation.Act{Actor: "ann", Reason: "test"}, s.document, nil, false); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-func (s *spenders) operate(n *nodetest.Node, op graph.Operation) error {
-	_, err := n.Up().Operator().Operate(s.t.Context(), graph.Act{Actor: "ann", Reason: "test"}, op)
+func (s *spenders) operate(n *nodetest.Node, op operation.Operation) error {
+	_, err := n.Up().Operator().Operate(s.t.Context(), operation.Act{Actor: "ann", Reason: "test"}, op)
 	return err
 }
 

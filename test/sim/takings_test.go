@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
@@ -125,7 +126,7 @@ func (w *world) intervene(verb sim.Verb, d desk, in job.Intervention, onSuccess 
 	in.Conversation, in.Customer = d.conversation, new(d.customer())
 	in.Customer.Baggage.Chain = events.Digest(d.channel()) // the API has that of some mail of hers
 	w.conversations.interrupted.Store(d.seat+" "+d.conversation, true)
-	w.ask(verb, graph.Intervene{Handle: d.seat, Intervention: in}, onSuccess...)
+	w.ask(verb, operation.Intervene{Handle: d.seat, Intervention: in}, onSuccess...)
 }
 
 // attend has the person answer some escalations, and give those back later. Once the script is over she gives all back.

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -61,7 +61,7 @@ func (w *world) upgrade() {
 	for _, p := range slices.Backward(w.all) {
 		if n := p.Up(); n != nil && p.running() && !p.old {
 			w.acts.Go(func() {
-				_, err := n.Operator().Operate(w.ctx, byScript, graph.UpgradeFleet{})
+				_, err := n.Operator().Operate(w.ctx, byScript, operation.UpgradeFleet{})
 				w.answered(sim.Upgrade, err)
 			})
 			return

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner/session"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
@@ -51,7 +51,7 @@ func TestForgottenTurnsReturnWithoutSessionsAndFiles(t *testing.T) {
 
 		f.Advance(time.Second) // until their steps are stored
 		file := f.backup()
-		f.operate(graph.ForgetMemory{Handle: "ping", Row: events.NewRowID(events.KindEpisode, f.await("ping", "gone").WorkKey)})
+		f.operate(operation.ForgetMemory{Handle: "ping", Row: events.NewRowID(events.KindEpisode, f.await("ping", "gone").WorkKey)})
 
 		restored := blob.Store{Broker: f.restore(file, gunzip(f.backup())).Conn}
 		for g, want := range stays {

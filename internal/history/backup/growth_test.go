@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/streams"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/history/backup"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node"
@@ -143,6 +143,6 @@ func TestBytesPerSeatMoveAndTurn(t *testing.T) {
 			f.check(nodetest.Apply(f.t.Context(), f.Fleet, events.RosterSeat{Handle: "ping"}, events.RosterSeat{Handle: "pong"}, events.RosterSeat{Handle: "added"}))
 		})
 		f.start("node-2", "")
-		measure("move", 6000, func() { f.operate(graph.MoveSeat{Handle: f.nodes[0].Held()[0], To: "node-2"}) })
+		measure("move", 6000, func() { f.operate(operation.MoveSeat{Handle: f.nodes[0].Held()[0], To: "node-2"}) })
 	})
 }

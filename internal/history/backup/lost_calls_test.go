@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -49,11 +49,11 @@ func asksFor(name, item string) string {
 
 // backupWithOpenMail returns a backup in which the clerk is paused, and has the mail "open". Then it lets the clerk go on.
 func (f *fleet) backupWithOpenMail(data string) []byte {
-	f.operate(graph.PauseSeat{Handle: "clerk"})
+	f.operate(operation.PauseSeat{Handle: "clerk"})
 	f.Advance(time.Second)
 	f.send("clerk", "open", data)
 	file := f.backup()
-	f.operate(graph.ResumeSeat{Handle: "clerk"})
+	f.operate(operation.ResumeSeat{Handle: "clerk"})
 
 	return file
 }
@@ -88,12 +88,12 @@ func TestOpenMailRepeatsOnlyACallWithoutEffect(t *testing.T) {
 				f.start("a", withShop, before.connect)
 				file := f.backupWithOpenMail(asksFor("shop__order", "zelda's boat"))
 				f.Until(func() bool { return before.calls.Load() > 0 })
-				f.operate(graph.PauseSeat{Handle: "clerk"})
+				f.operate(operation.PauseSeat{Handle: "clerk"})
 
 				g := f.restoreWithItsArchive(file)
 				after := new(shop)
 				g.start("b", "", after.connect)
-				g.operate(graph.ResumeSeat{Handle: "clerk"})
+				g.operate(operation.ResumeSeat{Handle: "clerk"})
 				g.Until(func() bool { return g.ranOn("open") != "" })
 				g.Advance(time.Minute)
 				if got := after.calls.Load(); got != c.repeats {
@@ -111,7 +111,7 @@ func TestApprovalOfACallFromBeforeTheRestoreIsWarnedOf(t *testing.T) {
 		file := f.backup()
 		for id, item := range map[string]string{"first": "boat", "reworded": "sail"} {
 			resume := f.work("clerk", id, asksFor("shop__refund", item)).Next
-			f.operate(graph.DecideJob{ID: strings.TrimSuffix(resume, ".finished"), Verb: "approve", Admin: true})
+			f.operate(operation.DecideJob{ID: strings.TrimSuffix(resume, ".finished"), Verb: "approve", Admin: true})
 			f.await("clerk", resume)
 		}
 
@@ -167,7 +167,7 @@ func TestTurnsWaitUntilTheLostCallsAreRead(t *testing.T) {
 		down.Store(true)
 		g := f.restoreWithItsArchive(file)
 		g.start("b", "", s.connect, func(given *node.Given) { given.Store = unreadBlobs{given.Store, &down} })
-		g.operate(graph.ResumeSeat{Handle: "clerk"})
+		g.operate(operation.ResumeSeat{Handle: "clerk"})
 		g.Advance(time.Minute)
 		if g.ranOn("open") != "" {
 			f.t.Error("the mail ran without its earlier calls")
@@ -255,7 +255,7 @@ func TestUntiedCallCountsForOpenWork(t *testing.T) {
 	bubble(t, func(f *fleet) {
 		s := new(shop)
 		f.start("a", withShop, s.connect)
-		f.operate(graph.PauseSeat{Handle: "clerk"})
+		f.operate(operation.PauseSeat{Handle: "clerk"})
 		f.Advance(time.Second)
 		f.send("clerk", "open", asksFor("shop__refund", "boat"))
 		file := f.backup()
@@ -268,7 +268,7 @@ func TestUntiedCallCountsForOpenWork(t *testing.T) {
 
 		g, sequel := f.restoreWith(file, target)
 		g.start("b", "", s.connect)
-		g.operate(graph.ResumeSeat{Handle: "clerk"})
+		g.operate(operation.ResumeSeat{Handle: "clerk"})
 		if why := g.warningOf(g.await("clerk", "open")); sequel.Untied != 1 || why == "" {
 			f.t.Errorf("%d calls are untied, and the warning is %q", sequel.Untied, why)
 		}

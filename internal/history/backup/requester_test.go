@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
@@ -62,9 +62,9 @@ func TestRequestersChangesAndTotalsSurviveARestore(t *testing.T) {
 		f.orderPayment("counted", 60)
 		f.orderPayment("changed", 120)
 		changed := f.jobOf("changed").ID()
-		f.operate(graph.PauseSeat{Handle: "clerk"})
+		f.operate(operation.PauseSeat{Handle: "clerk"})
 		f.Advance(time.Second)
-		f.operate(graph.DecideJob{ID: changed, Verb: string(job.Change), Text: payment(0), Admin: true})
+		f.operate(operation.DecideJob{ID: changed, Verb: string(job.Change), Text: payment(0), Admin: true})
 		f.orderPayment("waiting", 41)
 
 		g := f.restore(f.backup(), nil)
@@ -74,7 +74,7 @@ func TestRequestersChangesAndTotalsSurviveARestore(t *testing.T) {
 			f.t.Errorf("the job is for %+v, with %.30s instead of %.30s", j.Baggage.Requester, args, requested)
 		}
 		g.start("b", "")
-		g.operate(graph.ResumeSeat{Handle: "clerk"})
+		g.operate(operation.ResumeSeat{Handle: "clerk"})
 		// Without its user the call would be denied, and without the 60 it would be made.
 		if j := g.jobOf("waiting"); j.Baggage.Requester != kim || !strings.HasPrefix(j.Rule, "rules[1]") {
 			f.t.Errorf("the waiting mail ran for %+v, and %q asked", j.Baggage.Requester, j.Rule)

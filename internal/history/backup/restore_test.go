@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/history/audit"
@@ -95,18 +95,18 @@ func TestApprovalsAfterARestore(t *testing.T) {
 	bubble(t, func(f *fleet) {
 		f.start("a", withApproval)
 		granted, waiting := f.requestApproval("granted"), f.requestApproval("waiting")
-		f.operate(graph.PauseSeat{Handle: "clerk"})
+		f.operate(operation.PauseSeat{Handle: "clerk"})
 		f.Advance(time.Second)
-		f.operate(graph.DecideJob{ID: granted, Verb: "approve", Admin: true})
+		f.operate(operation.DecideJob{ID: granted, Verb: "approve", Admin: true})
 		g := f.restore(f.backup(), nil)
 		rows := g.History(events.StreamMemories, g.Subjects.Job("clerk", strings.TrimPrefix(waiting, "job-")))
 		if why := rows[len(rows)-1].Event.(events.JobRecorded).Why; !strings.Contains(why, "may have been made") {
 			f.t.Errorf("the waiting approval says %q", why)
 		}
 		g.start("b", "")
-		g.operate(graph.ResumeSeat{Handle: "clerk"})
+		g.operate(operation.ResumeSeat{Handle: "clerk"})
 		g.await("clerk", granted+".finished")
-		g.operate(graph.DecideJob{ID: waiting, Verb: "approve", Admin: true})
+		g.operate(operation.DecideJob{ID: waiting, Verb: "approve", Admin: true})
 		g.Advance(ttl)
 		g.backup()
 		g.stop()
@@ -125,9 +125,9 @@ func TestForgottenRows(t *testing.T) {
 			vectors[knowledge.NoteID(text)] = events.RowVector{Of: 1, Values: []byte{1}}
 		}
 		job := f.requestApproval("order")
-		f.operate(graph.DecideJob{ID: job, Verb: "deny", Admin: true})
+		f.operate(operation.DecideJob{ID: job, Verb: "deny", Admin: true})
 		f.Advance(ttl)
-		f.operate(graph.ForgetMemory{Handle: "ping", Row: knowledge.NoteID("early")})
+		f.operate(operation.ForgetMemory{Handle: "ping", Row: knowledge.NoteID("early")})
 		// As if the holder had not yet removed the first note's vector.
 		note := f.History(events.StreamMemories, f.Subjects.MemoryRow("ping", knowledge.NoteID("kept")))[0]
 		pack := events.VectorsKept{RowBody: note.Event.(events.NoteKept).RowBody, Pack: "p", EmbeddingModel: events.EmbeddingModel{Model: "m", Width: 1}, Vectors: vectors}
@@ -135,11 +135,11 @@ func TestForgottenRows(t *testing.T) {
 		must(f.Conn.Stream(events.StreamMemories).Append(f.t.Context(), must(events.Encode(f.Subjects, note.Meta, pack))))
 
 		file := f.backup()
-		receipt := f.operate(graph.ForgetMemory{Handle: "ping", Row: knowledge.NoteID("late")})
+		receipt := f.operate(operation.ForgetMemory{Handle: "ping", Row: knowledge.NoteID("late")})
 		if !strings.Contains(fmt.Sprint(receipt.Copies), verified(file).Audit.Chain[:12]) {
 			f.t.Errorf("the receipt does not name the backup: %q", receipt.Copies)
 		}
-		f.operate(graph.ForgetMemory{Handle: "clerk", Row: events.NewRowID(events.KindEpisode, f.await("clerk", "order").WorkKey)})
+		f.operate(operation.ForgetMemory{Handle: "clerk", Row: events.NewRowID(events.KindEpisode, f.await("clerk", "order").WorkKey)})
 		for want, forgetFrom := range map[string][]byte{"[late kept] 2 true": nil, "[kept] 1 false": gunzip(f.backup())} {
 			g := f.restore(file, forgetFrom)
 			notes, embedded, hasJob := []string{}, 0, false

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
@@ -154,8 +155,8 @@ func (f *fleet) work(seat, id, data string) events.TurnCompleted {
 	return f.await(seat, id)
 }
 
-func (f *fleet) operate(op graph.Operation) graph.Done {
-	return must(f.nodes[0].Up().Operator().Operate(f.t.Context(), graph.Act{Actor: "ada", Reason: "test"}, op))
+func (f *fleet) operate(op operation.Operation) graph.Done {
+	return must(f.nodes[0].Up().Operator().Operate(f.t.Context(), operation.Act{Actor: "ada", Reason: "test"}, op))
 }
 
 func source(store broker.Store) backup.Source {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/history/audit"
 )
@@ -191,7 +191,7 @@ func TestACallStoppedAtItsAttestationIsRefused(t *testing.T) {
 		r.node().Conn.Faults.Slow(events.StreamFleet, r.Subjects.Calls(), 1, 2*time.Second)
 		r.must(r.decide(id, job.Approve))
 		r.Advance(time.Second)
-		r.must(r.operate(graph.PauseSeat{Handle: "dev", StopTurn: true}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev", StopTurn: true}))
 
 		unsent := r.reaches(id, events.JobEnded).Unsent
 		unsent.Handle = "dev"

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
@@ -17,7 +17,7 @@ func payment(eur, memo string) string {
 }
 
 func (r *rig) change(id, args string) error {
-	_, err := r.operate(graph.DecideJob{ID: id, Verb: string(job.Change), Text: args})
+	_, err := r.operate(operation.DecideJob{ID: id, Verb: string(job.Change), Text: args})
 	return err
 }
 
@@ -33,7 +33,7 @@ func TestAChangedCallIsMadeByTheNextHolder(t *testing.T) {
 				r.t.Fatalf("%.30s: got %v, want %s and a job that waits", args, err, want)
 			}
 		}
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.must(nil, r.change(id, payment("49.50", memo)))
 		r.must(nil, r.change(id, payment("49.50", memo)))
 		_, unchanged := r.decide(id, job.Approve)
@@ -41,7 +41,7 @@ func TestAChangedCallIsMadeByTheNextHolder(t *testing.T) {
 			r.t.Errorf("later approvals of other arguments got %v and %v", other, unchanged)
 		}
 		r.takeOver()
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 		r.wantResume(id, `"outcome":"made"`, `"args":`+payment("49.50", memo), `"requested_args":`+payment("120", memo), `"note":`)
 		if _, paid := r.atBank(); len(paid) != 1 || !strings.Contains(string(paid[0].Data), `"eur":49.50`) {
 			r.t.Errorf("the bank got %.200v", paid)

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -190,7 +190,7 @@ func TestJobOutlivesItsHoldersAndItsDefinition(t *testing.T) {
 		r.ask("m2")
 		r.boot(nil)
 		r.until("the seat moves", func() bool {
-			_, _ = r.operate(graph.MoveSeat{Handle: "dev", To: r.node().ID})
+			_, _ = r.operate(operation.MoveSeat{Handle: "dev", To: r.node().ID})
 			return len(r.node().Held()) > 0
 		})
 		r.wantRan("q")

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/config/texts"
@@ -19,7 +19,7 @@ const callAskBank = `ask {"to":"bank","question":"Is it paid?"}`
 
 // together has one turn work on a message of each sender. They share Zelda's address.
 func (r *rig) together(data any, senders ...string) {
-	r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+	r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 	r.Advance(time.Second)
 
 	for i, sender := range senders {
@@ -27,7 +27,7 @@ func (r *rig) together(data any, senders ...string) {
 		r.post(events.Mail{ID: strconv.Itoa(i), Sender: sender, Conversation: zelda, Data: asJSON(data), Baggage: to})
 	}
 
-	r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+	r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 	r.Advance(time.Second)
 	if got := len(r.lastTurn().Events); got != len(senders) {
 		r.t.Fatalf("the turn has %d mails", got)
@@ -226,12 +226,12 @@ func TestAReplyThatIsStoppedBetweenItsPartsLeavesAnApology(t *testing.T) {
 
 func TestAWaitingApologyGetsNoNoticeOfDelay(t *testing.T) {
 	inOneChat(t, func(r *rig) {
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.Advance(time.Second)
 		r.must(r.Op.Send(r.t.Context(), job.Apology("dev", "m", zelda, zelda, events.Baggage{ReplyTo: zelda})))
 		r.Advance(3 * time.Minute)
 
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 		r.wantChat(texts.Set{}.Get(texts.FailedPartly))
 	})
 }
@@ -365,7 +365,7 @@ func TestAnUndeliveredReplyDoesNotAnswerASharedEscalation(t *testing.T) {
 func TestAPausedSeatApologizesForASharedEscalation(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.together([]string{callEscalate, sayDone}, "site:kim", "site:lee")
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.Advance(time.Second)
 		r.failPosts(1)
 		r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1"}))
@@ -385,7 +385,7 @@ func TestAReplyAfterASharedEscalationHasLapsed(t *testing.T) {
 			r.together([]string{callEscalate, sayDone}, "site:kim", "site:lee")
 			r.post(events.Mail{ID: "again", Sender: "site:kim", Conversation: zelda, Data: asJSON("Well?"), Baggage: events.Baggage{ReplyTo: zelda}})
 			r.Advance(time.Second)
-			r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+			r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 			r.Advance(6 * time.Minute)
 
 			if failures > 0 {
@@ -395,7 +395,7 @@ func TestAReplyAfterASharedEscalationHasLapsed(t *testing.T) {
 			r.Advance(time.Second)
 
 			r.until("she is erased", r.erase("site:kim"))
-			r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+			r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 			r.takeOver()
 			r.wantChat(willAnswer, want)
 		})

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
@@ -64,11 +64,11 @@ func TestReplyAfterALapseAnswersWhatTheEscalationKept(t *testing.T) {
 	inChat(t, func(r *rig) {
 		r.chat(zelda, "help", callEscalate)
 		r.chat(zelda, "anybody?")
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.Advance(6 * time.Minute)
 		r.reply("Sorry, I am late.")
 		r.giveBack()
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 		r.wantRan("help")
 		r.wantChat(willAnswer, "Sorry, I am late.")
 	})
@@ -137,12 +137,12 @@ func TestTheAgentIsNotToldOfATakingAsAnOpenJob(t *testing.T) {
 		r.chat(zelda, "ask", callAsk)
 		question := r.jobs()[0].ID()
 		r.chat(zelda, "help", callEscalate)
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.Advance(time.Second)
 		r.must(r.decide(question, job.Answer))
 		r.Advance(time.Second)
 		r.giveBack()
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 		r.wantRan("ask", "help", "ask+", "help+")
 		if open := r.requests()[2].OpenJobs; len(open) > 0 {
 			r.t.Errorf("it is told of %+v", open)

@@ -15,8 +15,8 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -154,7 +154,7 @@ func TestMailAnswersTheOldestQuestion(t *testing.T) {
 func TestPauseHoldsResumesAndLaunches(t *testing.T) {
 	onOneNode(t, func(r *rig) {
 		asking, approval, running := r.sandboxAsks("q1").ID(), r.suspend("q2", callPay), r.suspend("q3", callSandbox)
-		r.must(r.operate(graph.PauseSeat{Handle: "dev", StopTurn: true}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev", StopTurn: true}))
 		synctest.Wait()
 		r.boxes.Exit(running, sandbox.Status{})
 		r.must(r.decide(approval, job.Approve))
@@ -165,7 +165,7 @@ func TestPauseHoldsResumesAndLaunches(t *testing.T) {
 		if _, payments := r.atBank(); len(payments) > 0 || len(r.boxes.Launches()) != 2 {
 			r.t.Errorf("a paused seat sent %+v and launched %+v", payments, r.boxes.Launches())
 		}
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 		r.wantRan("q1", "q2", "q3", "q3+", "q2+")
 		r.reaches(asking, events.JobRunning)
 	})
@@ -246,7 +246,7 @@ func TestResumeThatMustNotRepeat(t *testing.T) {
 					if _, err := r.decide(id, job.Cancel); !errcode.Is(err, errcode.TurnRunning) {
 						r.t.Errorf("cancel during the resume: %v", err)
 					}
-					r.must(r.operate(graph.PauseSeat{Handle: "dev", StopTurn: true}))
+					r.must(r.operate(operation.PauseSeat{Handle: "dev", StopTurn: true}))
 				}
 				j := r.reaches(id, events.JobEnded)
 				r.takeOver()
@@ -373,7 +373,7 @@ func TestForgettingATurnErasesItsEndedJobs(t *testing.T) {
 		ended := r.suspend("q", `ask {"to":"ada","question":"`+strings.Repeat("secret ", 500)+`"}`, callPay)
 		r.must(r.decide(ended, job.Answer))
 		j := r.reaches(ended, events.JobEnded)
-		done, err := r.operate(graph.ForgetMemory{Handle: "dev", Row: events.NewRowID(events.KindEpisode, turn.WorkKey([]string{"q"}))})
+		done, err := r.operate(operation.ForgetMemory{Handle: "dev", Row: events.NewRowID(events.KindEpisode, turn.WorkKey([]string{"q"}))})
 		r.must(nil, err)
 		if left := r.jobs(); len(left) != 1 || !strings.Contains(done.Copies[0], j.Next) || r.count(events.StreamMemories, r.Subjects.JobPart("dev", j.Key, "*")) > 0 {
 			r.t.Errorf("left %+v, with copies %q", left, done.Copies)

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
@@ -65,13 +65,13 @@ func TestRemovedSandboxIsNotLaunched(t *testing.T) {
 				r.onTurn(func(context.Context, runner.Request, runner.Calls) error { <-goOn; return nil })
 				r.ask("q", callSandbox)
 				if paused {
-					r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+					r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 					r.Advance(time.Second)
 					close(goOn)
 					r.completion("q")
 				}
 				if r.revise("    sandbox:", "    # sandbox:"); paused {
-					r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+					r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 				} else {
 					close(goOn)
 				}

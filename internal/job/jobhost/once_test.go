@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -163,7 +163,7 @@ func (s *story) supervise() {
 		if j.State == events.JobWaiting && len(s.node().Held()) > 0 {
 			made, waiting, _ := job.NewApprovals(all).Like(j)
 			marked := len(made)+len(waiting) > 0 || s.job(j.ID()).Why != ""
-			_, _ = s.operate(graph.DecideJob{ID: j.ID(), Verb: string(map[bool]job.Verb{true: job.Deny, false: job.Approve}[marked])})
+			_, _ = s.operate(operation.DecideJob{ID: j.ID(), Verb: string(map[bool]job.Verb{true: job.Deny, false: job.Approve}[marked])})
 			return
 		}
 	}

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/streams"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/channel"
 )
@@ -74,7 +74,7 @@ func TestAPausedSeatSendsTheReplyThatWasHeld(t *testing.T) {
 		r.takeOver()
 		r.wantChat()
 
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.Advance(time.Second)
 		r.chat(zelda, "more")
 		r.giveBack()
@@ -91,7 +91,7 @@ func TestForgettingATurnForgetsThatItsReplyWasRefused(t *testing.T) {
 		r.wantKnown("not delivered", true)
 
 		row := events.NewRowID(events.KindEpisode, r.completion("hello").WorkKey)
-		r.must(r.operate(graph.ForgetMemory{Handle: "dev", Row: row}))
+		r.must(r.operate(operation.ForgetMemory{Handle: "dev", Row: row}))
 		r.chat(zelda, "later")
 		r.wantChat("again", "later")
 		r.wantKnown("not delivered", false)
@@ -208,7 +208,7 @@ func TestANoteFollowsTheReplyOfAnEarlierTenure(t *testing.T) {
 		r.failPosts(20)
 		r.chat(zelda, "hello")
 		r.note("A note.")
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.takeOver()
 		r.wantChat("hello", "A note.")
 	})
@@ -313,14 +313,14 @@ func TestAnEscalationOutlastsTheErasureOfAnother(t *testing.T) {
 // inOneTurn has several senders write, so that one turn gets all their mail.
 func (r *rig) inOneTurn(plan string, senders ...string) {
 	r.apply(strings.NewReplacer("approve: [send]", "approve: []", "scope: sender", "scope: conversation").Replace(chatCompany()))
-	r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+	r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 	r.Advance(r.TTL)
 
 	for i, sender := range senders {
 		r.post(events.Mail{ID: strconv.Itoa(i), Sender: sender, Conversation: zelda, Data: asJSON([]string{plan}), Baggage: events.Baggage{ReplyTo: zelda}})
 	}
 
-	r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+	r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 	r.Advance(r.TTL)
 	if got := len(r.requests()[0].Events); got != len(senders) {
 		r.t.Fatalf("the turn has %d mails", got)
@@ -372,7 +372,7 @@ func TestATakingNamesACallThatWasSharedWithTheErased(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.stall(callPay)
 		r.inOneTurn(callPay, "site:kim", "site:lee")
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.takeOver()
 		r.until("she is erased", r.erase("site:kim"))
 		r.wantUnderWay(r.take(), "CALL The call of send was made")

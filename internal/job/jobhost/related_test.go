@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -185,7 +185,7 @@ func TestCurrentSupervisorDecides(t *testing.T) {
 			if _, err := r.decide(id, verb); !errcode.Is(err, errcode.NotYours) {
 				r.t.Errorf("the removed supervisor may %s: %v", verb, err)
 			}
-			r.must(r.node().Up().Operator().Operate(r.t.Context(), graph.Act{Actor: "bob", Reason: "test"}, graph.DecideJob{ID: id, Verb: string(verb), Text: "Monday"}))
+			r.must(r.node().Up().Operator().Operate(r.t.Context(), operation.Act{Actor: "bob", Reason: "test"}, operation.DecideJob{ID: id, Verb: string(verb), Text: "Monday"}))
 			r.wantResume(id, `"by":"bob"`)
 		}
 	})

@@ -9,13 +9,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
-var retireDev = graph.RetireMailbox{Handle: "dev", Now: true}
+var retireDev = operation.RetireMailbox{Handle: "dev", Now: true}
 
 func (r *rig) removeDev() {
 	r.revise("handle: dev", "handle: ops")
@@ -71,7 +71,7 @@ func TestRetirementRefusesAnUnreadableJob(t *testing.T) {
 		if err != nil || s.Marked() || r.count(events.StreamMail, r.Subjects.Mail("dev", events.Inbox)) == 0 {
 			r.t.Fatalf("step %s (%v); want it unmarked, and the mail kept", s.Step, err)
 		}
-		r.must(r.operate(graph.ForgetMemory{Handle: "dev", Row: events.RowID(j.ID())}))
+		r.must(r.operate(operation.ForgetMemory{Handle: "dev", Row: events.RowID(j.ID())}))
 		if r.must(r.operate(retireDev)); len(r.boxes.Live()) > 0 {
 			r.t.Error("the sandbox still runs")
 		}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
@@ -338,16 +339,16 @@ func (r *rig) jobs() (all []job.Record) {
 	return all
 }
 
-func (r *rig) operate(op graph.Operation) (graph.Done, error) {
+func (r *rig) operate(op operation.Operation) (graph.Done, error) {
 	up := r.node().Up()
 	if up == nil {
 		return graph.Done{}, errKilled
 	}
-	return up.Operator().Operate(r.t.Context(), graph.Act{Actor: "ada", Reason: "test"}, op)
+	return up.Operator().Operate(r.t.Context(), operation.Act{Actor: "ada", Reason: "test"}, op)
 }
 
 func (r *rig) decide(id string, verb job.Verb) (graph.Done, error) {
-	return r.operate(graph.DecideJob{ID: id, Verb: string(verb), Text: "Monday"})
+	return r.operate(operation.DecideJob{ID: id, Verb: string(verb), Text: "Monday"})
 }
 
 // atBank returns every copy of what dev has sent to bank.

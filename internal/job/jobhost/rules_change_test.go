@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
@@ -27,7 +27,7 @@ func TestAChangeKeepsToBindingsAndTotals(t *testing.T) {
 			`{"eur":71,"who":"kim"}`: "denied by rules[1]",
 		} {
 			for _, dry := range []bool{true, false} {
-				act, op := graph.Act{Actor: "ada", DryRun: dry}, graph.DecideJob{ID: id, Verb: string(job.Change), Text: args}
+				act, op := operation.Act{Actor: "ada", DryRun: dry}, operation.DecideJob{ID: id, Verb: string(job.Change), Text: args}
 				_, err := r.node().Up().Operator().Operate(r.t.Context(), act, op)
 				if !errcode.Is(err, errcode.Denied) || !strings.Contains(err.Error(), want) || r.job(id).State != events.JobWaiting {
 					r.t.Fatalf("%s: got %v, want %q and a job that waits", args, err, want)

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
@@ -21,7 +21,7 @@ func (r *rig) escalateBesideKim() {
 }
 
 func (r *rig) giveBackPaused() {
-	r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+	r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 	r.Advance(time.Second)
 	r.giveBack()
 }
@@ -51,7 +51,7 @@ func (r *rig) wantOneResume(outcome events.TurnOutcome) {
 }
 
 func TestAnEscalationIsAnsweredAfterTheErasureOfAnother(t *testing.T) {
-	resume := func(r *rig) { r.must(r.operate(graph.ResumeSeat{Handle: "dev"})) }
+	resume := func(r *rig) { r.must(r.operate(operation.ResumeSeat{Handle: "dev"})) }
 	slowly := func(context.Context, runner.Request, runner.Calls) error {
 		<-time.After(20 * time.Second)
 		return nil
@@ -85,11 +85,11 @@ func TestASuccessorDoesNotRepeatAnAttemptThatBrokeOff(t *testing.T) {
 		r.escalateBesideKim()
 		r.stall()
 		r.giveBack()
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.takeOver()
 
 		r.until("Kim is erased", r.erase("site:kim"))
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 		r.wantOneResume(events.OutcomeStopped)
 	})
 }
@@ -120,7 +120,7 @@ func TestAnEscalationDoesNotResumeBesideItsSuccessor(t *testing.T) {
 		storeAt(t, r.Fleet, next.Epoch, next)
 
 		r.takeOver()
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 		r.wantRan("help", job.FinishedID(next.ID()))
 	})
 }

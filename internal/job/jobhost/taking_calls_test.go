@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
@@ -22,7 +22,7 @@ func TestATakingNamesTheCallsOfMailThatWaits(t *testing.T) {
 
 		r.stall(callPay)
 		r.chat(zelda, "pay", callPay)
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.takeOver()
 		r.wantUnderWay(r.take(), "COLLEAGUE The agent has written to bank")
 
@@ -65,13 +65,13 @@ func TestALaterTurnKnowsTheCallsOfParkedMail(t *testing.T) {
 		r.Advance(r.TTL)
 		r.stall(callPay)
 		r.chat(zelda, "pay", callPay)
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.takeOver()
 
 		waiting, err := r.Conn.Stream(events.StreamMail).Last(t.Context(), r.Subjects.Mail("dev", events.Inbox))
 		r.must(nil, err)
-		r.must(r.operate(graph.DropWaiting{Handle: "dev", Positions: []uint64{waiting.Seq}}))
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.must(r.operate(operation.DropWaiting{Handle: "dev", Positions: []uint64{waiting.Seq}}))
+		r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 
 		r.chat(zelda, "news")
 		r.wantRan("pay", "news")

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 )
 
@@ -87,7 +87,7 @@ func TestASandboxThatIsRequestedDuringATakingWaits(t *testing.T) {
 		r.chat(zelda, "build", callSandbox)
 		taken := make(chan error, 1)
 		go func() {
-			_, err := r.operate(graph.Intervene{Handle: "dev", Intervention: job.Intervention{Verb: job.Take, Conversation: zelda, Customer: &job.Customer{}}})
+			_, err := r.operate(operation.Intervene{Handle: "dev", Intervention: job.Intervention{Verb: job.Take, Conversation: zelda, Customer: &job.Customer{}}})
 			taken <- err
 		}()
 		synctest.Wait()
@@ -106,7 +106,7 @@ func TestASandboxThatIsRequestedDuringATakingWaits(t *testing.T) {
 func TestAnswerHoldsWhateverTheBrokersClockSays(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.chat(zelda, "hello")
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.Advance(time.Second)
 		r.take()
 		r.Conn.StepClock(time.Hour)
@@ -114,7 +114,7 @@ func TestAnswerHoldsWhateverTheBrokersClockSays(t *testing.T) {
 		r.chat(zelda, "answered")
 		r.reply("Yes.")
 		r.giveBack()
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 		r.wantRan("hello")
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -62,7 +63,7 @@ func (r *rig) intervene(in job.Intervention) (graph.Done, error) {
 		in.Conversation = zelda
 	}
 	defer synctest.Wait()
-	return r.operate(graph.Intervene{Handle: "dev", Intervention: in})
+	return r.operate(operation.Intervene{Handle: "dev", Intervention: in})
 }
 
 func (r *rig) take() []*model.UnderWay {
@@ -192,13 +193,13 @@ func TestStoppedTurnThatMayHaveActedDoesNotRunAgain(t *testing.T) {
 func TestMailThatWasAnsweredInTheInboxDoesNotRun(t *testing.T) {
 	inChat(t, func(r *rig) {
 		r.chat(zelda, "hello")
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.Advance(time.Second)
 		r.chat(zelda, "before")
 		r.reply("Here I am.")
 		r.chat(zelda, "after")
 		r.giveBack()
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 		r.wantRan("hello", "after")
 		if c := r.completion("before"); c.Detail.Person != "ada" {
 			r.t.Errorf("it was completed as %+v", c)
@@ -301,7 +302,7 @@ func TestAnswerOutlastsOtherJobsWhileItsMailWaits(t *testing.T) {
 		r.takeOver()
 		r.chat(zelda, "hello")
 		r.chat(boris, "hi")
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.must(r.operate(operation.PauseSeat{Handle: "dev"}))
 		r.Advance(time.Second)
 		r.chat(zelda, "answered")
 		r.reply("Yes.")
@@ -311,7 +312,7 @@ func TestAnswerOutlastsOtherJobsWhileItsMailWaits(t *testing.T) {
 			r.must(r.intervene(job.Intervention{Verb: job.Write, Conversation: boris, Text: "Note.", ID: fmt.Sprint(i), KeepAgent: true}))
 		}
 		r.Advance(r.TTL)
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.must(r.operate(operation.ResumeSeat{Handle: "dev"}))
 		r.wantRan("hello", "hi")
 		r.until("it has expired", func() bool { return len(r.jobs()) == 100 })
 	})
@@ -473,8 +474,8 @@ func TestASeatWhoseQuestionAPersonHasTakenOverGetsAnAnswer(t *testing.T) {
 func TestATokenWithoutANameWritesAsTheCompany(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.chat(zelda, "hello")
-		reply := graph.Intervene{Handle: "dev", Intervention: job.Intervention{Verb: job.Write, Conversation: zelda, Text: "From us."}}
-		r.must(r.node().Up().Operator().Operate(r.t.Context(), graph.Act{Actor: "local"}, reply))
+		reply := operation.Intervene{Handle: "dev", Intervention: job.Intervention{Verb: job.Write, Conversation: zelda, Text: "From us."}}
+		r.must(r.node().Up().Operator().Operate(r.t.Context(), operation.Act{Actor: "local"}, reply))
 		r.wantChat("hello", "From us.")
 		v, _ := webchat.ParseVisitor(zelda)
 		r.must((&webchat.Store{Broker: r.Conn}).Read(r.t.Context(), v, 0, func(e webchat.Entry) error {

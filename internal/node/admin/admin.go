@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/badgerstore"
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -125,7 +126,7 @@ type busDone struct {
 }
 
 // work carries out one command on this node.
-type work func(ctx context.Context, by graph.Act, a busArgs) (graph.Done, error)
+type work func(ctx context.Context, by operation.Act, a busArgs) (graph.Done, error)
 
 // New returns an operator that answers other nodes' commands once it runs.
 func New(d Deps) *Operator {
@@ -155,7 +156,7 @@ func (o *Operator) works() map[string]work {
 
 // unlessDry ends a dry run before what a host never refuses.
 func unlessDry(do work) work {
-	return func(ctx context.Context, by graph.Act, a busArgs) (graph.Done, error) {
+	return func(ctx context.Context, by operation.Act, a busArgs) (graph.Done, error) {
 		if commands.DryRuns(ctx) {
 			return graph.Done{}, commands.ErrDryRun
 		}
@@ -179,7 +180,7 @@ func (o *Operator) serve(ctx context.Context, name string, do work, req bus.Requ
 			return nil, errcode.New(errcode.Unreadable, "%v", err)
 		}
 	}
-	done, err := o.here(within(ctx, req.Expiry), name, do, graph.Act{Actor: req.Actor, Reason: req.Reason}, a)
+	done, err := o.here(within(ctx, req.Expiry), name, do, operation.Act{Actor: req.Actor, Reason: req.Reason}, a)
 	if err != nil && !errors.Is(err, commands.ErrDryRun) {
 		return nil, err
 	}
@@ -187,7 +188,7 @@ func (o *Operator) serve(ctx context.Context, name string, do work, req bus.Requ
 }
 
 // here carries a command out on this node, unless the command is too old by now.
-func (o *Operator) here(ctx context.Context, name string, do work, by graph.Act, a busArgs) (done graph.Done, err error) {
+func (o *Operator) here(ctx context.Context, name string, do work, by operation.Act, a busArgs) (done graph.Done, err error) {
 	needsParts := a.Handle != "" && name != cmdMove && name != cmdRelease
 	if needsParts && o.Host != nil {
 		err = o.Host.Awake(ctx, a.Handle)
@@ -220,7 +221,7 @@ func (o *Operator) here(ctx context.Context, name string, do work, by graph.Act,
 
 // on carries a command out on that node. only, unless "", is the one process that may act:
 // a successor of that process does not hold what the command is about.
-func (o *Operator) on(ctx context.Context, node string, only events.Incarnation, name string, by graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) on(ctx context.Context, node string, only events.Incarnation, name string, by operation.Act, a busArgs) (graph.Done, error) {
 	if node == o.Self.NodeID() && (only == "" || only == o.Self) {
 		return o.here(ctx, name, o.works()[name], by, a)
 	}
@@ -251,12 +252,12 @@ func (o *Operator) on(ctx context.Context, node string, only events.Incarnation,
 
 // Operate implements graph.Operator. A dry run is the act itself, which ends before its first
 // change.
-func (o *Operator) Operate(ctx context.Context, by graph.Act, op graph.Operation) (graph.Done, error) {
+func (o *Operator) Operate(ctx context.Context, by operation.Act, op operation.Operation) (graph.Done, error) {
 	ctx = whileAsked(ctx, o.Now)
 	switch op := op.(type) {
-	case graph.DecideJob:
+	case operation.DecideJob:
 		return o.decideJob(ctx, by, op)
-	case graph.Intervene:
+	case operation.Intervene:
 		return o.intervene(ctx, by, op)
 	}
 	if !by.DryRun {
@@ -270,51 +271,51 @@ func (o *Operator) Operate(ctx context.Context, by graph.Act, op graph.Operation
 	return graph.Done{Would: would}, err
 }
 
-func (o *Operator) act(ctx context.Context, by graph.Act, op graph.Operation) (graph.Done, error) {
+func (o *Operator) act(ctx context.Context, by operation.Act, op operation.Operation) (graph.Done, error) {
 	switch op := op.(type) {
-	case graph.RetireMailbox:
+	case operation.RetireMailbox:
 		return o.retireMailbox(ctx, op, by)
-	case graph.RemoveLogServer:
+	case operation.RemoveLogServer:
 		return graph.Done{Position: o.Copy(events.StreamFleet).Position}, o.removeLogServer(ctx, by, op.ID)
-	case graph.ResizeLog:
+	case operation.ResizeLog:
 		return o.resizeLog(ctx, by, op.Servers)
-	case graph.LeadLogServer:
+	case operation.LeadLogServer:
 		return graph.Done{Position: o.Copy(events.StreamFleet).Position}, o.leadLogServer(ctx, by, op.ID)
-	case graph.UpgradeFleet:
+	case operation.UpgradeFleet:
 		return o.here(ctx, "fleet-upgrade", o.upgradeFleet, by, busArgs{})
-	case graph.DrainNode:
+	case operation.DrainNode:
 		return o.onNode(ctx, op.Node, cmdDrain, by, busArgs{Deadline: events.MillisOf(op.Deadline)})
-	case graph.RemoveNode:
+	case operation.RemoveNode:
 		return o.removeNode(ctx, by, op.Node)
-	case graph.CordonNode:
+	case operation.CordonNode:
 		name := cmdUncordon
 		if op.On {
 			name = cmdCordon
 		}
 		return o.onNode(ctx, op.Node, name, by, busArgs{})
-	case graph.MoveSeat:
+	case operation.MoveSeat:
 		return o.onHolder(ctx, op.Handle, cmdMove, by, busArgs{Handle: op.Handle, To: op.To})
-	case graph.ReleaseSeat:
+	case operation.ReleaseSeat:
 		return o.onHolder(ctx, op.Handle, cmdRelease, by, busArgs{Handle: op.Handle})
-	case graph.StopConversation:
+	case operation.StopConversation:
 		// This is a command and not a question: one that came late, or twice, would end a later turn.
 		return o.onHolder(ctx, op.Handle, cmdStop, by, busArgs{Handle: op.Handle, Conversation: op.Conversation})
-	case graph.ForgetMemory:
+	case operation.ForgetMemory:
 		return o.forgetMemory(ctx, by, op)
-	case graph.PinSkill:
+	case operation.PinSkill:
 		return o.onHolder(ctx, op.Handle, cmdPin, by, busArgs{Handle: op.Handle, Skill: op.Name, Pinned: op.Pinned})
-	case graph.DropWaiting:
+	case operation.DropWaiting:
 		return o.onHolder(ctx, op.Handle, cmdDrop, by, busArgs{Handle: op.Handle, Mail: op.Positions})
-	case graph.RestoreSkill:
+	case operation.RestoreSkill:
 		return o.onHolder(ctx, op.Handle, cmdRestore, by, busArgs{Handle: op.Handle, Skill: op.Name})
-	case graph.TeachSkill:
+	case operation.TeachSkill:
 		return o.onHolder(ctx, op.Handle, cmdTeach, by, busArgs{Handle: op.Handle, Skill: op.Name, Summary: op.Summary, Body: op.Body})
 	default:
 		return o.inLog(ctx, by, op)
 	}
 }
 
-func (o *Operator) onNode(ctx context.Context, id, name string, by graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) onNode(ctx context.Context, id, name string, by operation.Act, a busArgs) (graph.Done, error) {
 	if _, err := o.present(id); err != nil {
 		return graph.Done{}, err
 	}
@@ -322,7 +323,7 @@ func (o *Operator) onNode(ctx context.Context, id, name string, by graph.Act, a 
 }
 
 // onHolder finds the holder in the log itself: the view may be behind it.
-func (o *Operator) onHolder(ctx context.Context, handle, name string, by graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) onHolder(ctx context.Context, handle, name string, by operation.Act, a busArgs) (graph.Done, error) {
 	if err := o.known(ctx, handle); err != nil {
 		return graph.Done{}, err
 	}
@@ -340,31 +341,31 @@ func (o *Operator) onHolder(ctx context.Context, handle, name string, by graph.A
 }
 
 // inLog carries out what takes an event in the log and no particular node.
-func (o *Operator) inLog(ctx context.Context, by graph.Act, op graph.Operation) (graph.Done, error) {
+func (o *Operator) inLog(ctx context.Context, by operation.Act, op operation.Operation) (graph.Done, error) {
 	var position uint64
 	var err error
 	var name, handle string // as the log has them
 	shell := o.Shell
 	switch op := op.(type) {
-	case graph.FenceSeat:
+	case operation.FenceSeat:
 		name, handle = "seat-fence", op.Handle
 		if err = o.known(ctx, op.Handle); err == nil {
 			position, err = o.fence(ctx, op.Handle, by)
 		}
-	case graph.PauseSeat:
+	case operation.PauseSeat:
 		name, handle = "seat-pause", op.Handle
 		if err = errors.Join(o.known(ctx, op.Handle), inTime(ctx)); err == nil {
 			position, err = shell.Pause(ctx, op.Handle, op.StopTurn, by.Reason, by.Actor)
 		}
-	case graph.ResumeSeat:
+	case operation.ResumeSeat:
 		name, handle = "seat-resume", op.Handle
 		if err = errors.Join(o.known(ctx, op.Handle), inTime(ctx)); err == nil {
 			position, err = shell.Resume(ctx, op.Handle, by.Reason, by.Actor)
 		}
-	case graph.ReplayParked:
+	case operation.ReplayParked:
 		name, handle = "parked-replay", op.Handle
 		position, err = o.replayParked(ctx, op, by)
-	case graph.DropParked:
+	case operation.DropParked:
 		name, handle = "parked-drop", op.Handle
 		position, err = o.dropParked(ctx, op, by)
 	default:
@@ -377,7 +378,7 @@ func (o *Operator) inLog(ctx context.Context, by graph.Act, op graph.Operation) 
 	return graph.Done{Position: position}, nil
 }
 
-func (o *Operator) fence(ctx context.Context, handle string, by graph.Act) (uint64, error) {
+func (o *Operator) fence(ctx context.Context, handle string, by operation.Act) (uint64, error) {
 	lease := events.SeatLease(handle)
 	now, err := o.Shell.Lease(ctx, lease)
 	if err == nil {

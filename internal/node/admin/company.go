@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -16,7 +17,7 @@ import (
 
 // Apply implements graph.Operator. The changes that it lists are against the revision that it
 // replaces: when another revision came in between, it writes nothing.
-func (o *Operator) Apply(ctx context.Context, by graph.Act, document string, expected *uint64, dry bool) (graph.Applied, error) {
+func (o *Operator) Apply(ctx context.Context, by operation.Act, document string, expected *uint64, dry bool) (graph.Applied, error) {
 	ctx = whileAsked(ctx, o.Now)
 	after, next, err := roster.Pack("", []byte(document))
 	if problems := roster.ProblemsOf(err); problems != nil {

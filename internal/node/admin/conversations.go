@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -14,7 +15,7 @@ import (
 const cmdIntervene = "conversation-intervene"
 
 // intervene takes an intervention to the seat's holder. Each is safe to repeat.
-func (o *Operator) intervene(ctx context.Context, by graph.Act, op graph.Intervene) (graph.Done, error) {
+func (o *Operator) intervene(ctx context.Context, by operation.Act, op operation.Intervene) (graph.Done, error) {
 	in := op.Intervention
 	in.By, in.DryRun = by.Actor, by.DryRun
 	if err := o.known(ctx, op.Handle); err != nil {
@@ -29,7 +30,7 @@ func (o *Operator) intervene(ctx context.Context, by graph.Act, op graph.Interve
 	return done, err
 }
 
-func (o *Operator) interveneHere(ctx context.Context, _ graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) interveneHere(ctx context.Context, _ operation.Act, a busArgs) (graph.Done, error) {
 	if a.Intervention == nil || o.Jobs == nil {
 		return graph.Done{}, errcode.New(errcode.Unreadable, "the command has no intervention that this node can carry out")
 	}

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
-	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node/admin"
 )
@@ -37,7 +37,7 @@ func TestAnInterventionReachesTheHolderInTheCallersName(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			o, holder := holderOfDev(t, true), &intervened{}
 			o.Jobs = holder
-			done, err := o.Operate(t.Context(), graph.Act{Actor: "ann", DryRun: true}, graph.Intervene{Handle: "dev", Intervention: in})
+			done, err := o.Operate(t.Context(), operation.Act{Actor: "ann", DryRun: true}, operation.Intervene{Handle: "dev", Intervention: in})
 			if err != nil || !strings.Contains(done.Would, would) || holder.got[1].By != "ann" || !holder.got[1].DryRun {
 				t.Fatalf("it would %s; %v; the holder got %+v", done.Would, err, holder.got)
 			}
@@ -52,7 +52,7 @@ func TestAnInterventionNeedsItsFeatureLevel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := holderOfDev(t, false)
 		o.Jobs = &waitingApproval{}
-		done, err := o.Operate(t.Context(), graph.Act{Actor: "ann"}, graph.Intervene{Handle: "dev"})
+		done, err := o.Operate(t.Context(), operation.Act{Actor: "ann"}, operation.Intervene{Handle: "dev"})
 		if !strings.Contains(fmt.Sprint(err), "stepping into a conversation") || done.Would != "" {
 			t.Errorf("got %+v, %v", done, err)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/graph"
 )
 
@@ -32,13 +33,13 @@ var (
 func LogCommand(ctx context.Context, log *slog.Logger, conversation string) {
 	o := new(Operator)
 	o.Log = log
-	nothing := func(context.Context, graph.Act, busArgs) (graph.Done, error) { return graph.Done{}, nil }
-	_, _ = o.here(ctx, "seat-stop", nothing, graph.Act{Actor: "ops"}, busArgs{Handle: "desk", Conversation: conversation})
+	nothing := func(context.Context, operation.Act, busArgs) (graph.Done, error) { return graph.Done{}, nil }
+	_, _ = o.here(ctx, "seat-stop", nothing, operation.Act{Actor: "ops"}, busArgs{Handle: "desk", Conversation: conversation})
 }
 
 // InterveneWithNothing carries out the command of a node that has sent no intervention.
 func (o *Operator) InterveneWithNothing(ctx context.Context) error {
-	_, err := o.interveneHere(ctx, graph.Act{}, busArgs{})
+	_, err := o.interveneHere(ctx, operation.Act{}, busArgs{})
 	return err
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -16,12 +17,12 @@ import (
 // Commands that this node's own host carries out.
 
 // cordon makes this node claim nothing.
-func (o *Operator) cordon(ctx context.Context, _ graph.Act, _ busArgs) (graph.Done, error) {
+func (o *Operator) cordon(ctx context.Context, _ operation.Act, _ busArgs) (graph.Done, error) {
 	return o.cordoned(ctx, true)
 }
 
 // uncordon lets it claim again, and calls a drain off.
-func (o *Operator) uncordon(ctx context.Context, _ graph.Act, _ busArgs) (graph.Done, error) {
+func (o *Operator) uncordon(ctx context.Context, _ operation.Act, _ busArgs) (graph.Done, error) {
 	if err := o.wish(ctx, drainWish{}); err != nil {
 		return graph.Done{}, err
 	}
@@ -42,7 +43,7 @@ func (o *Operator) cordoned(ctx context.Context, on bool) (graph.Done, error) {
 
 // drain cordons this node, so that it claims nothing after the answer, and empties it in the
 // background.
-func (o *Operator) drain(ctx context.Context, by graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) drain(ctx context.Context, by operation.Act, a busArgs) (graph.Done, error) {
 	done, err := o.cordoned(ctx, true)
 	if err != nil {
 		return graph.Done{}, err
@@ -54,14 +55,14 @@ func (o *Operator) drain(ctx context.Context, by graph.Act, a busArgs) (graph.Do
 }
 
 // move hands a seat that runs here to that node.
-func (o *Operator) move(ctx context.Context, by graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) move(ctx context.Context, by operation.Act, a busArgs) (graph.Done, error) {
 	saga, position, err := o.Host.Move(ctx, a.Handle, a.Epoch, a.To, by.Actor)
 	return graph.Done{Position: position, Saga: saga}, err
 }
 
 // release gives back a seat that runs here. It returns the position of the tenure's newest
 // event; the release comes after that.
-func (o *Operator) release(ctx context.Context, _ graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) release(ctx context.Context, _ operation.Act, a busArgs) (graph.Done, error) {
 	now, err := o.Shell.Lease(ctx, events.SeatLease(a.Handle))
 	if err != nil {
 		return graph.Done{}, err
@@ -71,7 +72,7 @@ func (o *Operator) release(ctx context.Context, _ graph.Act, a busArgs) (graph.D
 
 // drainWish begins a drain, or, without a limit, ends the one under way.
 type drainWish struct {
-	by    graph.Act
+	by    operation.Act
 	limit time.Duration
 	taken chan struct{} // closed when the drain has begun or ended
 }

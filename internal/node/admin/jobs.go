@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
@@ -32,7 +33,7 @@ type jobs interface {
 }
 
 // decideJob takes a decision to the holder of the job's seat.
-func (o *Operator) decideJob(ctx context.Context, by graph.Act, op graph.DecideJob) (graph.Done, error) {
+func (o *Operator) decideJob(ctx context.Context, by operation.Act, op operation.DecideJob) (graph.Done, error) {
 	return outlastingHandoff(ctx, func() (graph.Done, error) { return o.decideJobOnce(ctx, by, op) })
 }
 
@@ -47,7 +48,7 @@ func outlastingHandoff(ctx context.Context, request func() (graph.Done, error)) 
 	}
 }
 
-func (o *Operator) decideJobOnce(ctx context.Context, by graph.Act, op graph.DecideJob) (graph.Done, error) {
+func (o *Operator) decideJobOnce(ctx context.Context, by operation.Act, op operation.DecideJob) (graph.Done, error) {
 	j, err := o.Jobs.Get(ctx, "", op.ID)
 	if err != nil {
 		return graph.Done{}, err
@@ -79,7 +80,7 @@ func (o *Operator) decideJobOnce(ctx context.Context, by graph.Act, op graph.Dec
 }
 
 // recordOnHolder has the holder of a seat change one of its jobs.
-func (o *Operator) recordOnHolder(ctx context.Context, by graph.Act, name string, a busArgs) (graph.Done, error) {
+func (o *Operator) recordOnHolder(ctx context.Context, by operation.Act, name string, a busArgs) (graph.Done, error) {
 	if by.DryRun {
 		ctx = commands.DryRun(ctx)
 	}
@@ -103,7 +104,7 @@ func (o *Operator) recordOnHolder(ctx context.Context, by graph.Act, name string
 	return graph.Done{}, err
 }
 
-func (o *Operator) decideJobHere(ctx context.Context, _ graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) decideJobHere(ctx context.Context, _ operation.Act, a busArgs) (graph.Done, error) {
 	if a.Job == nil {
 		return graph.Done{}, errcode.New(errcode.Unreadable, "the command has no decision")
 	}

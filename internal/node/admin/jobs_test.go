@@ -8,8 +8,8 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -85,7 +85,7 @@ func TestADecisionWaitsUntilTheHolderHasANewJob(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			o := holderOfDev(t, true)
 			o.Jobs = &unknownAtFirst{erased: erased}
-			_, err := o.Operate(t.Context(), graph.Act{Actor: "ann"}, graph.DecideJob{ID: "job-1", Verb: string(job.Approve)})
+			_, err := o.Operate(t.Context(), operation.Act{Actor: "ann"}, operation.DecideJob{ID: "job-1", Verb: string(job.Approve)})
 			if erased && !errcode.Is(err, errcode.UnknownJob) || !erased && err != nil {
 				t.Errorf("erased: %t; got %v", erased, err)
 			}

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/streams"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/server"
@@ -222,7 +222,7 @@ func (l *LogServers) Missing() (n int, known bool) {
 	return 0, false
 }
 
-func (o *Operator) removeLogServer(ctx context.Context, by graph.Act, id string) error {
+func (o *Operator) removeLogServer(ctx context.Context, by operation.Act, id string) error {
 	if err := o.LogServers.embedded(); err != nil {
 		return err
 	}
@@ -232,7 +232,7 @@ func (o *Operator) removeLogServer(ctx context.Context, by graph.Act, id string)
 }
 
 // removeMember takes the vote from a dead server, unless fewer than so many are online.
-func (o *Operator) removeMember(ctx context.Context, by graph.Act, id string, replicas int) error {
+func (o *Operator) removeMember(ctx context.Context, by operation.Act, id string, replicas int) error {
 	members, err := o.LogServers.members(ctx)
 	if err != nil {
 		return err
@@ -248,7 +248,7 @@ func (o *Operator) removeMember(ctx context.Context, by graph.Act, id string, re
 	return o.onServer(ctx, by, "server-remove", slog.String("server", id), func() error { return o.LogServers.Server.RemoveMember(ctx, member) })
 }
 
-func (o *Operator) leadLogServer(ctx context.Context, by graph.Act, id string) error {
+func (o *Operator) leadLogServer(ctx context.Context, by operation.Act, id string) error {
 	l := o.LogServers
 	if err := l.embedded(); err != nil {
 		return err
@@ -262,7 +262,7 @@ func (o *Operator) leadLogServer(ctx context.Context, by graph.Act, id string) e
 }
 
 // onServer carries out a command about a server or a stream, and logs it.
-func (o *Operator) onServer(ctx context.Context, by graph.Act, command string, target slog.Attr, do func() error) error {
+func (o *Operator) onServer(ctx context.Context, by operation.Act, command string, target slog.Attr, do func() error) error {
 	if err := inTime(ctx); err != nil {
 		return err
 	}

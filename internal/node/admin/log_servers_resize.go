@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -25,7 +26,7 @@ const (
 )
 
 // resizeLog takes the next step towards a cluster of so many servers.
-func (o *Operator) resizeLog(ctx context.Context, by graph.Act, want int) (graph.Done, error) {
+func (o *Operator) resizeLog(ctx context.Context, by operation.Act, want int) (graph.Done, error) {
 	l := o.LogServers
 	if err := l.embedded(); err != nil {
 		return graph.Done{}, err

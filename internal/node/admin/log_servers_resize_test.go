@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
-	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/broker/server"
@@ -108,7 +108,7 @@ func TestNoRemovalWhileAStreamHasNoMajority(t *testing.T) {
 	b.Stop(1)
 	b.Stop(2)
 
-	_, err := operatorOf(b, store).Operate(t.Context(), graph.Act{DryRun: true}, graph.RemoveLogServer{ID: "n2"})
+	_, err := operatorOf(b, store).Operate(t.Context(), operation.Act{DryRun: true}, operation.RemoveLogServer{ID: "n2"})
 	if !errcode.Is(err, errcode.NoQuorum) {
 		t.Errorf("got %v", err)
 	}
@@ -135,7 +135,7 @@ func TestNoGrowthFromADamagedCopy(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	done, err := operatorOf(b, store).Operate(t.Context(), graph.Act{}, graph.ResizeLog{Servers: 5})
+	done, err := operatorOf(b, store).Operate(t.Context(), operation.Act{}, operation.ResizeLog{Servers: 5})
 	if err != nil || !done.Resize.Waits || !strings.Contains(done.Resize.Step, "n1, which has a damaged copy") {
 		t.Errorf("got %+v, %v", done.Resize, err)
 	}
@@ -176,7 +176,7 @@ func TestResizeWaitsForServersThatAreJoining(t *testing.T) {
 	startVoters(t, b, "n4", "n5")
 
 	began := time.Now()
-	_, err := operatorOf(b, store).Operate(t.Context(), graph.Act{DryRun: true}, graph.ResizeLog{Servers: 5})
+	_, err := operatorOf(b, store).Operate(t.Context(), operation.Act{DryRun: true}, operation.ResizeLog{Servers: 5})
 	if err != nil && time.Since(began) < 5*time.Second { // on a busy machine, they may take longer than it waits
 		t.Errorf("it was refused without a wait: %v", err)
 	}

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/history/backup"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -11,7 +12,7 @@ import (
 
 // Commands that a seat's memory carries out, on the node that holds the seat.
 
-func actOn(by graph.Act, a busArgs) memory.Wish {
+func actOn(by operation.Act, a busArgs) memory.Wish {
 	return memory.Wish{Handle: a.Handle, Epoch: a.Epoch, By: by.Actor, Why: by.Reason}
 }
 
@@ -26,13 +27,13 @@ func stillKept(err error) error {
 // forgetMemory asks the holder first, since it may be a newer build that can read the row. If no
 // node serves the seat, an unreadable row is dropped from here: it may be what keeps the seat from
 // starting, or a removed one from being retired.
-func (o *Operator) forgetMemory(ctx context.Context, by graph.Act, op graph.ForgetMemory) (graph.Done, error) {
+func (o *Operator) forgetMemory(ctx context.Context, by operation.Act, op operation.ForgetMemory) (graph.Done, error) {
 	args := busArgs{Handle: op.Handle, Row: op.Row}
 	done, refused := o.onHolder(ctx, op.Handle, cmdForget, by, args)
 	if !errcode.Is(refused, errcode.NotHeld, errcode.HolderUnavailable, errcode.UnknownSeat) {
 		return done, refused
 	}
-	return o.here(ctx, cmdForget, func(ctx context.Context, _ graph.Act, a busArgs) (graph.Done, error) {
+	return o.here(ctx, cmdForget, func(ctx context.Context, _ operation.Act, a busArgs) (graph.Done, error) {
 		position, err := o.Memories.DropUnreadable(ctx, a.Handle, a.Row)
 		if position == 0 && err == nil {
 			err = stillKept(refused)
@@ -41,7 +42,7 @@ func (o *Operator) forgetMemory(ctx context.Context, by graph.Act, op graph.Forg
 	}, by, args)
 }
 
-func (o *Operator) forget(ctx context.Context, by graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) forget(ctx context.Context, by operation.Act, a busArgs) (graph.Done, error) {
 	position, copies, err := o.Memories.Forget(ctx, actOn(by, a), a.Row)
 	if err == nil {
 		copies = append(copies, backup.Copies(ctx, o.Store)...)
@@ -49,17 +50,17 @@ func (o *Operator) forget(ctx context.Context, by graph.Act, a busArgs) (graph.D
 	return graph.Done{Position: position, Copies: copies}, err
 }
 
-func (o *Operator) pin(ctx context.Context, by graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) pin(ctx context.Context, by operation.Act, a busArgs) (graph.Done, error) {
 	position, err := o.Memories.PinSkill(ctx, actOn(by, a), a.Skill, a.Pinned)
 	return graph.Done{Position: position}, err
 }
 
-func (o *Operator) restore(ctx context.Context, by graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) restore(ctx context.Context, by operation.Act, a busArgs) (graph.Done, error) {
 	position, err := o.Memories.RestoreSkill(ctx, actOn(by, a), a.Skill)
 	return graph.Done{Position: position}, err
 }
 
-func (o *Operator) teach(ctx context.Context, by graph.Act, a busArgs) (graph.Done, error) {
+func (o *Operator) teach(ctx context.Context, by operation.Act, a busArgs) (graph.Done, error) {
 	position, err := o.Memories.TeachSkill(ctx, actOn(by, a), a.Skill, a.Summary, a.Body)
 	return graph.Done{Position: position}, err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -13,7 +14,7 @@ import (
 )
 
 // removeNode refuses a node's id from now on. The node ends by itself when it reads the event.
-func (o *Operator) removeNode(ctx context.Context, by graph.Act, id string) (graph.Done, error) {
+func (o *Operator) removeNode(ctx context.Context, by operation.Act, id string) (graph.Done, error) {
 	if _, err := o.present(id); err != nil && !errcode.Is(err, errcode.DepartedNode) {
 		return graph.Done{}, err
 	}
@@ -24,7 +25,7 @@ func (o *Operator) removeNode(ctx context.Context, by graph.Act, id string) (gra
 		return graph.Done{}, errcode.New(errcode.OwnNode, "node %s is the one that you are asking; name another node's API with --addr", id)
 	}
 
-	return o.here(ctx, "node-remove", func(ctx context.Context, by graph.Act, _ busArgs) (graph.Done, error) {
+	return o.here(ctx, "node-remove", func(ctx context.Context, by operation.Act, _ busArgs) (graph.Done, error) {
 		position, err := o.Shell.RemoveNode(ctx, events.NodeRemoved{Node: id, By: by.Actor, Reason: by.Reason})
 		return graph.Done{Position: position}, err
 	}, by, busArgs{Node: id})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -15,7 +16,7 @@ import (
 
 // replayParked sends parked mail again, if the company still has the seat: the mailbox of a removed seat is
 // deleted, also while a node holds the seat.
-func (o *Operator) replayParked(ctx context.Context, op graph.ReplayParked, by graph.Act) (uint64, error) {
+func (o *Operator) replayParked(ctx context.Context, op operation.ReplayParked, by operation.Act) (uint64, error) {
 	if err := o.known(ctx, op.Handle); err != nil {
 		return 0, err
 	}
@@ -38,7 +39,7 @@ func (o *Operator) replayParked(ctx context.Context, op graph.ReplayParked, by g
 }
 
 // replayable lists the positions that the operator named, or else the undecided ones.
-func (o *Operator) replayable(ctx context.Context, op graph.ReplayParked) ([]uint64, error) {
+func (o *Operator) replayable(ctx context.Context, op operation.ReplayParked) ([]uint64, error) {
 	if op.Positions != nil {
 		return op.Positions, nil
 	}
@@ -46,7 +47,7 @@ func (o *Operator) replayable(ctx context.Context, op graph.ReplayParked) ([]uin
 }
 
 // dropParked gives up parked mail, also of a seat that the company has removed.
-func (o *Operator) dropParked(ctx context.Context, op graph.DropParked, by graph.Act) (uint64, error) {
+func (o *Operator) dropParked(ctx context.Context, op operation.DropParked, by operation.Act) (uint64, error) {
 	return o.decideParked(ctx, op.Handle, op.Positions, func(dead events.Recorded, try bool) (uint64, error) {
 		if try {
 			return 0, o.Shell.MayDrop(ctx, dead)
@@ -135,7 +136,7 @@ func (o *Operator) decideParked(ctx context.Context, handle string, positions []
 
 // dropMail has the inbox of a seat that runs here set waiting mail aside, and then drops it like parked
 // mail.
-func (o *Operator) dropMail(ctx context.Context, by graph.Act, a busArgs) (done graph.Done, err error) {
+func (o *Operator) dropMail(ctx context.Context, by operation.Act, a busArgs) (done graph.Done, err error) {
 	mail, err := o.Pauses.Inboxes.Drop(ctx, a.Handle, a.Epoch, a.Mail, "dropped by "+by.Actor+": "+by.Reason)
 	for _, p := range mail {
 		position, failed := o.giveUp(ctx, by, p)
@@ -149,7 +150,7 @@ func (o *Operator) dropMail(ctx context.Context, by graph.Act, a busArgs) (done 
 	return done, err
 }
 
-func (o *Operator) giveUp(ctx context.Context, by graph.Act, p events.MailParked) (uint64, error) {
+func (o *Operator) giveUp(ctx context.Context, by operation.Act, p events.MailParked) (uint64, error) {
 	msg, err := broker.FactsOf(o.Store, events.StreamDead).Last(ctx, o.Store.Subjects().Dead(p.Handle, p.Key()))
 	if err != nil {
 		return 0, err

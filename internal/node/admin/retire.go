@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -15,7 +16,7 @@ import (
 
 // retireMailbox retires the mailbox of a removed seat from this node. The log excludes other
 // nodes that try the same.
-func (o *Operator) retireMailbox(ctx context.Context, op graph.RetireMailbox, by graph.Act) (graph.Done, error) {
+func (o *Operator) retireMailbox(ctx context.Context, op operation.RetireMailbox, by operation.Act) (graph.Done, error) {
 	if err := inTime(ctx); err != nil {
 		return graph.Done{}, err
 	}

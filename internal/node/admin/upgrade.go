@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
@@ -13,7 +14,7 @@ func (o *Operator) fleet() *upgrade.Fleet {
 	return &upgrade.Fleet{Store: o.Store, Shell: o.Shell, Unseen: o.Unseen}
 }
 
-func (o *Operator) upgradeFleet(ctx context.Context, _ graph.Act, _ busArgs) (graph.Done, error) {
+func (o *Operator) upgradeFleet(ctx context.Context, _ operation.Act, _ busArgs) (graph.Done, error) {
 	if err := o.fleet().Prepare(ctx); err != nil {
 		return graph.Done{}, err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/placement"
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -247,11 +248,11 @@ func (none) NotReady() []string                            { return nil }
 
 func (none) Send(context.Context, events.Mail) (uint64, error) { return 0, errActs }
 
-func (none) Operate(context.Context, graph.Act, graph.Operation) (graph.Done, error) {
+func (none) Operate(context.Context, operation.Act, operation.Operation) (graph.Done, error) {
 	return graph.Done{}, errActs
 }
 
-func (none) Apply(context.Context, graph.Act, string, *uint64, bool) (graph.Applied, error) {
+func (none) Apply(context.Context, operation.Act, string, *uint64, bool) (graph.Applied, error) {
 	return graph.Applied{}, errActs
 }
 

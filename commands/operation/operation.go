@@ -1,28 +1,13 @@
-package graph
+// Package operation lists what operators can ask of a fleet. The API makes these values, and internal/node/admin carries
+// them out.
+package operation
 
 import (
-	"context"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph/model"
 )
-
-// Operator carries out what operators ask for, on this node or another.
-type Operator interface {
-	// Operate returns once the operation is done or, where it takes long, has
-	// begun. A refusal says that nothing has changed, and why.
-	// events.ErrUnavailable: nothing was done, now; events.ErrUnknown: it may have
-	// been done, or be done later. All operations may be asked for again, but a second
-	// StopConversation ends the turn that runs by then.
-	Operate(ctx context.Context, by Act, op Operation) (Done, error)
-	// Apply makes the document the newest revision, or with dry says what that
-	// would do. What is wrong with the document is part of the answer. Errors:
-	// *aggregates.StaleRevisionError, and the log's.
-	Apply(ctx context.Context, by Act, document string, expected *uint64, dry bool) (Applied, error)
-	// Paused says what the pause of the seat at that position of FLEET found there.
-	Paused(ctx context.Context, handle string, position uint64) *model.PausedTurn
-}
 
 // Act says who asked for an operation, and why. The log keeps both.
 type Act struct {
@@ -114,34 +99,55 @@ type (
 	TeachSkill struct{ Handle, Name, Summary, Body string }
 )
 
-func (DrainNode) operation()     {}
-func (CordonNode) operation()    {}
-func (RemoveNode) operation()    {}
-func (MoveSeat) operation()      {}
-func (ReleaseSeat) operation()   {}
-func (FenceSeat) operation()     {}
-func (PauseSeat) operation()     {}
-func (ResumeSeat) operation()    {}
-func (RetireMailbox) operation() {}
-func (ReplayParked) operation()  {}
-func (DropParked) operation()    {}
-func (DropWaiting) operation()   {}
-func (ForgetMemory) operation()  {}
-func (PinSkill) operation()      {}
-func (RestoreSkill) operation()  {}
-func (TeachSkill) operation()    {}
-
-func (StopConversation) operation() {}
-
-// Done says where the result of an operation can be found.
-type Done struct {
-	Position uint64 // in FLEET, or after it
-	Saga     string // "" where none was needed
-	Would    string // what a dry run found
-	// Copies says, for people, where copies of what was forgotten may still be.
-	Copies []string
-	Turn   *model.PausedTurn // that StopConversation found
-	// UnderWay is what the agent had begun in a conversation that Intervene has taken.
-	UnderWay []*model.UnderWay
-	Resize   *model.ResizeStep // that ResizeLog took
+// DecideJob answers, approves, changes, denies, cancels or retries a job.
+type DecideJob struct {
+	ID     string
+	Verb   string
+	Text   string // of an answer, or the arguments of a change
+	Launch int    // whose question is answered; 0 for the newest
+	Admin  bool   // the caller may decide in anybody's place
+	Named  bool   // the caller may decide only the jobs that name it
 }
+
+// Intervene gives a conversation to a person, gives it back, or replies in it.
+type Intervene struct {
+	Handle string
+	job.Intervention
+}
+
+// UpgradeFleet raises the fleet's feature level to the highest that this node supports.
+type UpgradeFleet struct{}
+
+// Operations on the embedded servers of the event log.
+type (
+	// RemoveLogServer removes a dead server from the embedded cluster.
+	RemoveLogServer struct{ ID string }
+	// LeadLogServer makes a server the leader of the embedded cluster.
+	LeadLogServer struct{ ID string }
+	// ResizeLog takes a step towards an embedded cluster of so many servers.
+	ResizeLog struct{ Servers int }
+)
+
+func (DrainNode) operation()        {}
+func (CordonNode) operation()       {}
+func (RemoveNode) operation()       {}
+func (MoveSeat) operation()         {}
+func (ReleaseSeat) operation()      {}
+func (FenceSeat) operation()        {}
+func (PauseSeat) operation()        {}
+func (ResumeSeat) operation()       {}
+func (RetireMailbox) operation()    {}
+func (ReplayParked) operation()     {}
+func (DropParked) operation()       {}
+func (DropWaiting) operation()      {}
+func (ForgetMemory) operation()     {}
+func (PinSkill) operation()         {}
+func (RestoreSkill) operation()     {}
+func (TeachSkill) operation()       {}
+func (StopConversation) operation() {}
+func (DecideJob) operation()        {}
+func (Intervene) operation()        {}
+func (UpgradeFleet) operation()     {}
+func (RemoveLogServer) operation()  {}
+func (LeadLogServer) operation()    {}
+func (ResizeLog) operation()        {}
