@@ -81,7 +81,7 @@ func modelFile(name string, data []byte) llm.File {
 	if text, ok := attach.Text(data); ok {
 		return llm.File{Name: name, Data: abridge(text, maxFileText)}
 	}
-	return llm.File{Name: name, LeftOut: "you can read only text, PDFs, and images in PNG, JPEG, GIF and WebP"}
+	return llm.File{Name: name, LeftOut: "you can read only PDFs, images in PNG, JPEG, GIF and WebP, and text; if it is text, the sender must save it as UTF-8"}
 }
 
 // fileWeight is about how many bytes of text take as many tokens as the file.
