@@ -67,6 +67,9 @@ func ParseContent(h Heading, raw []byte) Content {
 type spent struct{ parts, headers, markup int }
 
 // A walker collects the texts and files of a message, or of one that is forwarded in it.
+//
+// The library enmime does not fit. It converts the bytes of attached text files, reads unlabelled UTF-8 as Windows-1252, and
+// drops the HTML after an inline picture and the numbers of a list.
 type walker struct {
 	*spent
 	files, embedded []Enclosure
