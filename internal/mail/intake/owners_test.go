@@ -158,3 +158,37 @@ func TestWhatBenMayDoWithAnID(t *testing.T) {
 		})
 	}
 }
+
+func TestTheIndexForgetsOnlyMailThatHasNoClaim(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		places := idPlaces{kept: "app:ann", left: "app:ann"}
+		in := places.intake(t)
+		in.Ledger = nil
+		for range 2 {
+			if err := in.Check(t.Context(), operator, mailFrom("app:ben", "7")); !errors.Is(err, intake.ErrIDInUse) {
+				t.Errorf("while her mail is kept, got %v", err)
+			}
+		}
+
+		places.kept = ""
+		_ = in.Check(t.Context(), operator, mailFrom("app:ben", "7"))
+
+		places.kept = "app:ann" // nobody asks, unless the index still has her mail
+		if err := in.Check(t.Context(), operator, mailFrom("app:ben", "7")); err != nil {
+			t.Errorf("once her mail is gone, got %v", err)
+		}
+	})
+}
+
+func TestAResultThatTheViewLacksIsCheckedToo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in := new(idPlaces).intake(t)
+		anns := projections.Completion{Handle: "support", EventID: "7", Position: 1, Reply: []byte(`"for ann"`)}
+		in.Completions = &world{done: map[string]projections.Completion{"7": anns}}
+
+		c, err := in.Await(t.Context(), operator, intake.RefOf(operator, mailFrom("app:ben", "7")))
+		if !errors.Is(err, events.ErrUnavailable) || len(c.Reply) > 0 {
+			t.Errorf("got %s, %v; want no result, since its owner cannot be read", c.Reply, err)
+		}
+	})
+}
