@@ -54,7 +54,8 @@ func (f *Failures) list(ctx context.Context, r *Reader) ([]string, error) {
 // readUpTo reads the inboxes' cursors that are new up to that position. A replica *Reader, which may lack
 // the newest ones, so the leader says which is the last to wait for.
 func (f *Failures) readUpTo(ctx context.Context, r *Reader, position uint64) error {
-	cursors, inboxes := r.Bulk().Stream(events.StreamCursor), r.Store.Subjects().Cursor("*", events.Inbox)
+	cursors := r.Bulk().Stream(events.StreamCursor)
+	inboxes := r.Store.Subjects().Cursor("*", events.Inbox)
 	newest, err := cursors.Last(ctx, inboxes)
 	if err != nil && !errors.Is(err, events.ErrNotFound) {
 		return err
