@@ -42,7 +42,7 @@ func main() {
 	base := flag.String("base", "", "measure this build against that of the commit, or the program at this absolute path, and nothing else")
 	short := flag.Bool("short", false, "small sizes and few rounds: whether it runs, not how fast")
 
-	measure.Main("bench", func(ctx context.Context) error {
+	measure.Main(context.Background(), "bench", func(ctx context.Context) error {
 		if *base != "" {
 			return compare(ctx, *base, *only, *short)
 		}

@@ -1,66 +1,14 @@
-package companyschema
+package companyschema_test
 
 import (
-	"cmp"
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/seat-tenure/tenure/internal/config/companyschema"
 )
-
-// kind returns the name of a node's type in the manual.
-func kind(n node) string {
-	first, _ := n["type"].(string)
-	if several, ok := n["type"].([]string); ok {
-		first = several[0]
-	}
-
-	return cmp.Or(n.entry().kind, map[string]string{"object": "map", "array": "list"}[first], first)
-}
-
-// unset returns the column "default" for a key of parent.
-func unset(parent node, k key) string {
-	required, _ := parent["required"].([]string)
-	value, hasDefault := k.value["default"]
-
-	switch {
-	case k.value.entry().unset != "":
-		return k.value.entry().unset
-	case hasDefault:
-		return fmt.Sprintf("`%v`", value)
-	case slices.Contains(required, k.name):
-		return "required"
-	}
-
-	return "none"
-}
-
-// rowsBelow returns a row for each key below path. A key that refers to the keys of another has no rows below it.
-func rowsBelow(path string, n node) (rows []string) {
-	for _, k := range n.entry().keys {
-		at := strings.TrimPrefix(path+"."+k.name, ".")
-		meaning := k.value.entry().meaning
-		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %s |\n", at, kind(k.value), unset(n, k), meaning))
-		if !strings.Contains(meaning, "with the keys of `") {
-			rows = append(rows, rowsBelow(at, k.value)...)
-		}
-	}
-
-	choices, _ := n["anyOf"].([]node)
-	for _, choice := range choices {
-		rows = append(rows, rowsBelow(path, choice)...)
-	}
-	if value, ok := n["additionalProperties"].(node); ok {
-		rows = append(rows, rowsBelow(path+".*", value)...)
-	}
-	if item, ok := n["items"].(node); ok {
-		rows = append(rows, rowsBelow(path+"[]", item)...)
-	}
-
-	return rows
-}
 
 // keyTable matches a table of keys. Its groups are its rows, and the first cell of those.
 var keyTable = regexp.MustCompile("(?m)^\\| key \\| type \\| default \\| meaning and limits \\|\n[-|]+\n((\\| `[^`]+` \\|).*\n(?:\\|.*\n)*)")
@@ -74,7 +22,7 @@ func TestTheManualsTablesAreCurrent(t *testing.T) {
 	}
 
 	want := string(page)
-	rows := rowsBelow("", document())
+	rows := companyschema.Rows()
 	for _, table := range slices.Backward(keyTable.FindAllStringSubmatchIndex(want, -1)) {
 		firstCell := want[table[4]:table[5]]
 		first := slices.IndexFunc(rows, func(row string) bool { return strings.HasPrefix(row, firstCell) })
@@ -98,12 +46,12 @@ func TestTheManualsTablesAreCurrent(t *testing.T) {
 }
 
 func TestEditorsGetPlainSentences(t *testing.T) {
-	for want, e := range map[string]entry{
+	for want, e := range map[string]struct{ meaning, unset string }{
 		"Caps on all seats.":                  {meaning: "[caps](budgets.md) on **all** seats"},
 		"deny wins. Default: the seat's own.": {meaning: "`deny` wins", unset: "the seat's [own](a.md#b)"},
 		"Up to 3. Required without app.":      {meaning: "up to 3", unset: "required without `app`"},
 	} {
-		if got := e.description(); got != want {
+		if got := companyschema.Description(e.meaning, e.unset); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

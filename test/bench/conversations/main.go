@@ -40,7 +40,7 @@ var ws = flag.String("service", "", "absolute path of node_modules with ws: comp
 
 func main() {
 	suite.Flags(flag.CommandLine)
-	measure.Main("conversations", func(ctx context.Context) error {
+	measure.Main(context.Background(), "conversations", func(ctx context.Context) error {
 		if *ws != "" {
 			suite.Name = "service" // so that the program's figures do not replace those that were taken beside Restate
 			suite.WithoutRestate = true

@@ -50,7 +50,7 @@ var goals = map[string]float64{
 }
 
 func main() {
-	measure.Main("failover", run)
+	measure.Main(context.Background(), "failover", run)
 }
 
 // delays are those of the networks. Their scenarios mostly wait, so one of each runs at a time.

@@ -10,9 +10,9 @@ import (
 )
 
 // Main parses the flags and calls run with a context that a signal ends. If run fails, it prints why and exits.
-func Main(name string, run func(context.Context) error) {
+func Main(ctx context.Context, name string, run func(context.Context) error) {
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	err := run(ctx)
 	stop()
 

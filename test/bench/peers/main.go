@@ -35,7 +35,7 @@ func main() {
 	only := flag.String("only", "", "the suite to run: mail, leases, or etcd (the leases of one server with fsync); all when empty")
 	short := flag.Bool("short", false, "few rounds: whether it runs, not how fast")
 
-	measure.Main("peers", func(ctx context.Context) error {
+	measure.Main(context.Background(), "peers", func(ctx context.Context) error {
 		if flag.Arg(0) == serveQueue {
 			return nodes.ServeJetStream(ctx)
 		}

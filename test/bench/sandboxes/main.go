@@ -24,7 +24,7 @@ var (
 )
 
 func main() {
-	measure.Main("sandboxes", run)
+	measure.Main(context.Background(), "sandboxes", run)
 }
 
 func run(ctx context.Context) error {

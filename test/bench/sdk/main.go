@@ -23,7 +23,7 @@ var suite = nodes.Suite{
 
 func main() {
 	suite.Flags(flag.CommandLine)
-	measure.Main("sdk", run)
+	measure.Main(context.Background(), "sdk", run)
 }
 
 func run(ctx context.Context) error {

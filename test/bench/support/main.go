@@ -57,7 +57,7 @@ roles:
 
 func main() {
 	suite.Flags(flag.CommandLine)
-	measure.Main("support", run)
+	measure.Main(context.Background(), "support", run)
 }
 
 func run(ctx context.Context) error {

@@ -28,7 +28,7 @@ func main() {
 	out := flag.String("out", "", "file to write the figures to, as JSON")
 	short := flag.Bool("short", false, "few rounds: whether it runs, not how fast")
 
-	measure.Main("temporal", func(ctx context.Context) error {
+	measure.Main(context.Background(), "temporal", func(ctx context.Context) error {
 		if flag.Arg(0) == serveWorker {
 			return work(flag.Arg(1))
 		}
