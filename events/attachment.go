@@ -18,6 +18,7 @@ const maxAttachments = 64 << 10
 type Attachment struct {
 	Name    string `json:"name"`
 	Type    string `json:"type"`               // a media type, as the sender gave it
+	Charset string `json:"charset,omitempty"`  // the encoding that the sender declared, if the file is not UTF-8
 	Bytes   int64  `json:"bytes"`              // -1 if that is not known
 	LeftOut string `json:"left_out,omitempty"` // why the file was not stored
 	Path    string `json:"path,omitempty"`     // where a program finds it; set for the length of a turn

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -40,10 +41,19 @@ type Content struct {
 // An Enclosure is a file in a message. Its name and type are the sender's.
 type Enclosure struct {
 	Name, Type string
+	Charset    string // as its type declares it
 	Data       []byte
 	Embedded   bool // the sender did not attach it herself: it is a logo in a signature, say, or in an attached message
 
 	depth int // of its part
+}
+
+// contentType returns the file's media type with its character set.
+func (f Enclosure) contentType() string {
+	if f.Charset == "" {
+		return f.Type
+	}
+	return f.Type + "; charset=" + strconv.Quote(f.Charset)
 }
 
 // ParseContent reads a whole message, whose heading is h. Embedded files come last. An attached message is
@@ -110,7 +120,7 @@ func (w *walker) part(raw []byte, defaultType string, depth int) string {
 		w.texts = append(w.texts, text)
 		return text
 	}
-	w.file(fields, Enclosure{Name: name, Type: mediaType, Data: data, depth: depth}, disposition)
+	w.file(fields, Enclosure{Name: name, Type: mediaType, Charset: params.text("charset"), Data: data, depth: depth}, disposition)
 	return ""
 }
 

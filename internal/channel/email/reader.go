@@ -347,7 +347,7 @@ func (r *reader) store(ctx context.Context, uid uint32, h Heading, c Content, do
 		mail.Baggage.Party = party.String()
 	}
 	for _, f := range c.Files {
-		if err := r.Files.Add(ctx, &mail, f.Name, f.Type, bytes.NewReader(f.Data)); err != nil {
+		if err := r.Files.Add(ctx, &mail, f.Name, f.contentType(), bytes.NewReader(f.Data)); err != nil {
 			return err
 		}
 	}

@@ -74,6 +74,8 @@ func (s *Store) Add(ctx context.Context, mail *events.Mail, name, mediaType stri
 	a := events.Attachment{
 		Name: CleanName(name), Type: typeOf(mediaType, name, data), Bytes: int64(len(data)), Mail: mail.ID, Digest: blob.Digest(data),
 		Scope: cmp.Or(mail.Baggage.Scope, s.Mode(mail.Handle).Scope(mail.Sender, mail.Conversation, mail.ID)),
+
+		Charset: charsetOf(mediaType, data),
 	}
 	switch why, err := s.put(ctx, *mail, a, data); {
 	case err != nil:

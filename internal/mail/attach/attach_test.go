@@ -143,14 +143,14 @@ func FuzzCleanName(f *testing.F) {
 
 func TestText(t *testing.T) {
 	for _, data := range []string{"5 € für\r\n", "\xef\xbb\xbf5 € für\r\n", "\xff\xfe5\x00 \x00\xac\x20 \x00f\x00\xfc\x00r\x00\r\x00\n\x00"} {
-		if got, ok := attach.Text([]byte(data)); !ok || got != "5 € für\r\n" {
+		if got, ok := attach.Text([]byte(data), ""); !ok || got != "5 € für\r\n" {
 			t.Errorf("%q is read as %q", data, got)
 		}
 	}
-	if got, ok := attach.Text(append(bytes.Repeat([]byte("a"), 600), "PK\x03\x04\x00"...)); ok {
+	if got, ok := attach.Text(append(bytes.Repeat([]byte("a"), 600), "PK\x03\x04\x00"...), ""); ok {
 		t.Errorf("an archive is read as %q", got)
 	}
-	if got, ok := attach.Text([]byte("5 \x80 f\xfcr")); ok {
+	if got, ok := attach.Text([]byte("5 \x80 f\xfcr"), ""); ok {
 		t.Errorf("text that is not UTF-8 is read as %q", got)
 	}
 }
@@ -177,5 +177,22 @@ func TestOnlyReadDelaysAFilesExpiry(t *testing.T) {
 func TestANilStoreLeavesFilesOut(t *testing.T) {
 	if a := add(t, nil, new(newMail("m")), "a.txt", "", strings.NewReader("a")); a.LeftOut == "" {
 		t.Errorf("got %+v", a)
+	}
+}
+
+func TestAFileIsReadInItsDeclaredCharset(t *testing.T) {
+	s := newStore(t)
+	for _, c := range []struct{ mediaType, data, charset, want string }{
+		{`text/csv; charset="Windows-1252"`, "5 \x80 f\xfcr", "Windows-1252", "5 € für"},
+		{"text/plain; charset=Shift_JIS", "\x93\xfa\x96\x7b", "Shift_JIS", "日本"},
+		{"text/csv; charset=iso-8859-1", "5 € für", "", "5 € für"},
+		{"text/csv", "5 \x80 f\xfcr", "", ""},
+		{"text/csv; charset=" + strings.Repeat("x", 41), "5 \x80 f\xfcr", "", ""},
+	} {
+		a := add(t, s, new(newMail("m")), "a.csv", c.mediaType, strings.NewReader(c.data))
+		got, _ := attach.Text([]byte(c.data), a.Charset)
+		if got != c.want || a.Charset != c.charset || strings.Contains(a.Type, ";") {
+			t.Errorf("%s: %+v is read as %q, want %q", c.mediaType, a, got, c.want)
+		}
 	}
 }

@@ -1,8 +1,10 @@
 package attach
 
 import (
+	"mime"
 	"net/http"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/internal/lib/charsets"
 )
@@ -17,9 +19,24 @@ func Sniff(data []byte) string {
 	return ""
 }
 
-// Text decodes a file that holds text in UTF-8, or in the encoding that its byte order mark names.
-func Text(data []byte) (text string, ok bool) {
-	text, err := charsets.Decode(data, "")
+// maxCharset is the length of the longest name that a character set may have (RFC 2978).
+const maxCharset = 40
+
+// charsetOf returns the character set that a media type declares. A file in UTF-8 gets none, because mail programs label
+// attachments with their own default, without reading them.
+func charsetOf(mediaType string, data []byte) string {
+	_, params, _ := mime.ParseMediaType(mediaType) // a malformed type declares nothing
+	charset := params["charset"]
+	if charset == "" || len(charset) > maxCharset || utf8.Valid(data) {
+		return ""
+	}
+
+	return charset
+}
+
+// Text decodes a file that holds text in the encoding that its byte order mark names, or else in charset, or else in UTF-8.
+func Text(data []byte, charset string) (text string, ok bool) {
+	text, err := charsets.Decode(data, charset)
 	binary := func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\n\v\f\r\x1a\x1b", r) }
 	if err != nil || strings.ContainsFunc(text, binary) {
 		return "", false

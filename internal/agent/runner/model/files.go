@@ -68,17 +68,17 @@ func readModelFile(ctx context.Context, req runner.Request, a events.Attachment,
 	if err != nil || leftOut != "" {
 		return llm.File{Name: a.Name, LeftOut: leftOut}, err
 	}
-	if f := modelFile(a.Name, data); len(f.Data) <= room {
+	if f := modelFile(a.Name, a.Charset, data); len(f.Data) <= room {
 		return f, nil
 	}
 	return llm.File{Name: a.Name, LeftOut: fileTooLarge}, nil
 }
 
-func modelFile(name string, data []byte) llm.File {
+func modelFile(name, charset string, data []byte) llm.File {
 	if mediaType := attach.Sniff(data); mediaType != "" {
 		return llm.File{Name: name, MediaType: mediaType, Data: base64.StdEncoding.EncodeToString(data)}
 	}
-	if text, ok := attach.Text(data); ok {
+	if text, ok := attach.Text(data, charset); ok {
 		return llm.File{Name: name, Data: abridge(text, maxFileText)}
 	}
 	return llm.File{Name: name, LeftOut: "you can read only PDFs, images in PNG, JPEG, GIF and WebP, and text; if it is text, the sender must save it as UTF-8"}
