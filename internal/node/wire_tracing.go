@@ -18,15 +18,13 @@ import (
 
 // wireTracing records a span for each attempt of the worker.
 func (n *Node) wireTracing() module {
-	recorded := func() bool { return n.shell.Level() >= level.Five }
-	return module{worker: workerHooks{tracing: &tracedTurns{n.tracer, agents{n}.provider, recorded}}}
+	return module{worker: workerHooks{tracing: &tracedTurns{n.tracer, agents{n}.provider}}}
 }
 
 // tracedTurns has the arguments of turn.Worker.Trace.
 type tracedTurns struct {
 	tracer   tracing.Tracer
 	provider func(handle string) (provider, model string)
-	recorded func() bool // for turn.Hooks.RecordsTraces
 }
 
 // openTracing starts the export of spans, if the node file names a collector.

@@ -82,8 +82,6 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 	}
 
 	worker.Hooks.Hider = n.hider
-	worker.Hooks.RecordsVersions = func() bool { return n.shell.Level() >= level.Five }
-	worker.Hooks.CountsMail = func() bool { return n.shell.Level() >= level.Six }
 	worker.Hooks.ParkedOwner = parked.ParkedOwner
 	for _, m := range n.modules {
 		m.worker.addTo(worker)
@@ -121,7 +119,6 @@ func (h workerHooks) addTo(w *turn.Worker) {
 	}
 	if h.tracing != nil {
 		w.Trace(h.tracing.tracer, h.tracing.provider)
-		w.Hooks.RecordsTraces = h.tracing.recorded
 	}
 	if h.channels != nil {
 		w.Deliver, w.SecondKey, w.FromChannel = h.channels.Deliver, h.channels.SecondKey, h.channels.Received

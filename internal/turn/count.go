@@ -42,11 +42,7 @@ func storedCount(c events.CursorSnapshot) mailcount.Stored {
 }
 
 // counts reports whether the mailbox counts its mail. Only the inbox's wake-ups have positions.
-func (b *mailbox) counts() bool {
-	allowed := b.worker.Hooks.CountsMail
-
-	return b.m.Box == events.Inbox && allowed != nil && allowed()
-}
+func (b *mailbox) counts() bool { return b.m.Box == events.Inbox }
 
 // inheritCount takes over what the cursor keeps of an earlier holder's count.
 func (b *mailbox) inheritCount() { b.count = mailcount.Inherit(storedCount(b.cursor()), time.Now()) }

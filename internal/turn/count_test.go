@@ -94,7 +94,6 @@ func (s *sickLog) holder(holds ...string) *desk {
 		w.Erasures, w.Runs = s, s
 		w.Concurrency = func(string) int { return s.concurrency }
 		w.Hooks.Health = s.report
-		w.Hooks.CountsMail = func() bool { return true }
 	})
 	d.reads(skipping{broker.NewMailboxes(d.conn), &s.hidden})
 	d.hold()

@@ -30,13 +30,10 @@ func TestALimitHidesNoLostSeatOrLiveProcess(t *testing.T) {
 	}
 }
 
-func TestReportsAreKeptOnlyIfTheAgentMakesThemAndTheFleetStoresThem(t *testing.T) {
-	for _, stored := range []bool{true, false} {
-		var w turn.Worker
-		w.Hooks.RecordsVersions = func() bool { return stored }
+func TestReportsAreKeptOnlyIfTheAgentMakesThem(t *testing.T) {
+	var w turn.Worker
 
-		if ofExec, ofCLI := turn.NewAbout(&w, program.Exec{}), turn.NewAbout(&w, program.CLI{}); (ofExec != nil) != stored || ofCLI != nil {
-			t.Errorf("stored %t: got %v for a program, and %v for a command-line agent", stored, ofExec, ofCLI)
-		}
+	if ofExec, ofCLI := turn.NewAbout(&w, program.Exec{}), turn.NewAbout(&w, program.CLI{}); ofExec == nil || ofCLI != nil {
+		t.Errorf("got %v for a program, and %v for a command-line agent", ofExec, ofCLI)
 	}
 }

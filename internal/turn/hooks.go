@@ -90,12 +90,6 @@ type Hooks struct {
 	// NoOpening reports whether a seat's role wants nothing of its memory at the start of a turn. It does not block.
 	NoOpening func(handle string) bool
 
-	// RecordsTraces reports whether the fleet's level lets a turn's record name its trace.
-	RecordsTraces func() bool
-	// RecordsVersions reports whether it lets a node store what programs report about themselves.
-	RecordsVersions func() bool
-	// CountsMail reports whether it lets a cursor keep the count of unread mail.
-	CountsMail func() bool
-	// Hider returns what removes the node's secrets from such a report, or nil.
+	// Hider returns what removes the node's secrets from what a program reports about itself, or nil.
 	Hider func() func(string) string
 }

@@ -200,10 +200,9 @@ func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage
 	return value, err
 }
 
-// newAbout returns nil unless the runner's agent can report, and the fleet can store the report.
+// newAbout returns nil unless the runner's agent can report.
 func (w *Worker) newAbout(r runner.Runner) *runner.About {
-	stored := w.Hooks.RecordsVersions != nil && w.Hooks.RecordsVersions()
-	if !r.Traits().Reports || !stored {
+	if !r.Traits().Reports {
 		return nil
 	}
 

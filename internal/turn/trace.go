@@ -55,14 +55,6 @@ func (w *Worker) describe(t *Turn) tracing.Attempt {
 	return a
 }
 
-// recordedTrace returns the id of the trace that an attempt's record names, or "".
-func (w *Worker) recordedTrace(ctx context.Context) string {
-	if w.Hooks.RecordsTraces == nil || !w.Hooks.RecordsTraces() {
-		return ""
-	}
-	return tracing.SampledID(ctx)
-}
-
 // callErrorType is ErrorType for a tool call. One that panicked has no outcome.
 func callErrorType(outcome events.CallOutcome) string {
 	if outcome == events.CallMade {

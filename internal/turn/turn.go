@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
+	"github.com/seat-tenure/tenure/internal/lib/tracing"
 	"github.com/seat-tenure/tenure/internal/lib/watchdog"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
@@ -172,7 +173,7 @@ func (w *Worker) prepareAndInvoke(ctx context.Context, a *attempt) (runner.Reply
 		err = w.checkTaken(a.turn)
 	}
 
-	a.recordInput(w.recordedTrace(ctx))
+	a.recordInput(tracing.SampledID(ctx))
 	if err != nil {
 		return runner.Reply{}, err
 	}
