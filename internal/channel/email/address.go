@@ -8,6 +8,7 @@ import (
 
 	"github.com/emersion/go-message/textproto"
 
+	"github.com/seat-tenure/tenure/internal/lib/charsets"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
@@ -79,6 +80,11 @@ func usable(address string) string {
 	if len(address) > maxAddress || !addressPattern.MatchString(address) {
 		return ""
 	}
+	// Addresses that differ only in bytes that are not UTF-8 would become one sender, with one memory.
+	if strings.Contains(address, charsets.Replacement) {
+		return ""
+	}
+
 	// Only ASCII is folded: the lower case of the Kelvin sign is k, which would be somebody else's address.
 	return strings.Map(func(r rune) rune {
 		if r > unicode.MaxASCII {

@@ -6,6 +6,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/htmlindex"
+
+	"github.com/seat-tenure/tenure/internal/channel/email"
 )
 
 func inCharset(t *testing.T, text, charset string) string {
@@ -117,11 +119,24 @@ func TestRawFieldsAreUTF8(t *testing.T) {
 	}
 }
 
-// The message is not lost, and its sender does not pass for jörg@a.example.
-func TestAnAddressThatIsNotUTF8(t *testing.T) {
-	const message = "From: j\xf6rg@a.example\nCc: j\xf6rg@a.example\nContent-Type: text/plain; charset=windows-1252\n\nHi"
-	if m := mailOf(message); strings.Count(string(m.Data), "j\ufffdrg@a.example") != 2 {
-		t.Errorf("the agent reads %s", m.Data)
+// With a replacement for the byte, jörg and järg would be one customer.
+func TestAnAddressThatIsNotUTF8IsNoSender(t *testing.T) {
+	for from, want := range map[string]string{
+		"j\xf6rg@a.example":            "",
+		"<j\xe4rg@a.example>":          "",
+		"J\xf6rg <joerg@a.example>":    "joerg@a.example",
+		"Jörg <j\xc3\xb6rg@a.example>": "jörg@a.example",
+	} {
+		if got := email.ParseHeading([]byte("From: " + from + "\n\nHi")).From; got != want {
+			t.Errorf("%q is the sender %q, want %q", from, got, want)
+		}
 	}
-	checkMail(t, message)
+}
+
+func TestAnAttachmentKeepsItsCharset(t *testing.T) {
+	raw := []byte("From: a@a.example\nContent-Type: text/csv; charset=windows-1252; name=a.csv\n\nf\xfcr")
+	files := email.ParseContent(email.ParseHeading(raw), raw).Files
+	if len(files) != 1 || files[0].Charset != "windows-1252" || string(files[0].Data) != "f\xfcr" {
+		t.Errorf("got %+v", files)
+	}
 }
