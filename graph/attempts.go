@@ -217,7 +217,10 @@ func attemptOf(a steps.Attempt) *model.Attempt {
 		Number: a.Attempt, Epoch: model.Epoch(a.Epoch), Node: a.Owner.NodeID(), Began: a.Began, StepCount: len(a.Steps) + a.Missing(),
 	}
 	if end, over := a.End(); over {
-		out.Outcome, out.Took, out.Error, out.Usage = text(end.Outcome), new(model.Elapsed(end.Took.Duration())), text(end.Error), stepUsageOf(end.Usage)
+		out.Outcome = text(end.Outcome)
+		out.Took = new(model.Elapsed(end.Took.Duration()))
+		out.Error = text(end.Error)
+		out.Usage = stepUsageOf(end.Usage)
 	}
 	return out
 }

@@ -197,7 +197,7 @@ func TestATakingBringsTheAddressOfWaitingMail(t *testing.T) {
 			c.setUp(d, c.key)
 			call := map[string]string{"operate": `takeConversation(`, "decide": `replyToConversation(text: "Hi", `}[c.role]
 			d.want(`mutation { `+call+`handle: "ada", conversation: "`+c.key+`") { __typename } }`, "Accepted")
-			if got := d.w.ops[0].(operation.Intervene).Customer; (got != nil) != c.told || got != nil && (got.Baggage.ReplyTo != "chat:kim" || !got.Waits) {
+			if got := d.w.ops[0].(operation.Intervene).Customer; (got != nil) != c.told || (got != nil && (got.Baggage.ReplyTo != "chat:kim" || !got.Waits)) {
 				d.t.Errorf("the holder is told of %+v", got)
 			}
 		})

@@ -115,8 +115,11 @@ func (d Elapsed) MarshalGQL(w io.Writer) { MarshalDuration(time.Duration(d)).Mar
 // UnmarshalGQL reads ISO 8601.
 func (d *Elapsed) UnmarshalGQL(v any) error {
 	read, err := UnmarshalDuration(v)
+	if err != nil {
+		return err
+	}
 	*d = Elapsed(read)
-	return err
+	return nil
 }
 
 // MarshalJSON writes ISO 8601.

@@ -42,7 +42,8 @@ func TestReplayOfAllLeavesOutWhatIsNotWhole(t *testing.T) {
 		}
 		fleettest.Eventually(t, 30*time.Second, "both are parked", func() bool { return len(parked(t)) == 2 })
 
-		all, by := operation.ReplayParked{Handle: seat}, operation.Act{Actor: "ops", Reason: "mended"}
+		all := operation.ReplayParked{Handle: seat}
+		by := operation.Act{Actor: "ops", Reason: "mended"}
 		if _, err := h.Deps().Operator.Operate(t.Context(), by, all); err != nil {
 			t.Errorf("replay of all: %v", err)
 		}

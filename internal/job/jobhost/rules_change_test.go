@@ -27,7 +27,8 @@ func TestAChangeKeepsToBindingsAndTotals(t *testing.T) {
 			`{"eur":71,"who":"kim"}`: "denied by rules[1]",
 		} {
 			for _, dry := range []bool{true, false} {
-				act, op := operation.Act{Actor: "ada", DryRun: dry}, operation.DecideJob{ID: id, Verb: string(job.Change), Text: args}
+				act := operation.Act{Actor: "ada", DryRun: dry}
+				op := operation.DecideJob{ID: id, Verb: string(job.Change), Text: args}
 				_, err := r.node().Up().Operator().Operate(r.t.Context(), act, op)
 				if !errcode.Is(err, errcode.Denied) || !strings.Contains(err.Error(), want) || r.job(id).State != events.JobWaiting {
 					r.t.Fatalf("%s: got %v, want %q and a job that waits", args, err, want)
