@@ -6,7 +6,7 @@
 //   - module.go: what a capability can add to a node. Each wire_*.go makes one module.
 //   - wire.go: what each module needs of the others, and the order in which they take effect.
 //   - worker.go, parts.go and duties.go: the worker, the host and the duties, which run what the modules add.
-//   - api.go, api_mail.go and agents.go: what the API and the seats' turns read from the node.
+//   - api.go and agents.go: what the API and the seats' turns read from the node.
 //
 // A node claims nothing before everything is open. A start that fails leaves nothing behind. At a
 // stop, the node gives its seats back while everything else still serves.
