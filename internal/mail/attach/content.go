@@ -1,6 +1,7 @@
 package attach
 
 import (
+	"bytes"
 	"mime"
 	"net/http"
 	"strings"
@@ -27,7 +28,10 @@ const maxCharset = 40
 func charsetOf(mediaType string, data []byte) string {
 	_, params, _ := mime.ParseMediaType(mediaType) // a malformed type declares nothing
 	charset := params["charset"]
-	if charset == "" || len(charset) > maxCharset || utf8.Valid(data) {
+	if charset == "" || len(charset) > maxCharset {
+		return ""
+	}
+	if utf8.Valid(data) && !bytes.ContainsAny(data, "\x00\x1b") { // UTF-16 and ISO-2022-JP can be valid UTF-8 too, but have these
 		return ""
 	}
 
