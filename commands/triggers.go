@@ -30,7 +30,6 @@ func (s *Shell) LastReplyStep(ctx context.Context, of events.ReplyBody) (events.
 
 // RecordReplyStep appends a step of a post. It fails if another writer took that step.
 func (s *Shell) RecordReplyStep(ctx context.Context, step events.Event) error {
-
 	w, err := s.write(s.meta(), step, nil)
 	if err == nil {
 		w.Check = &events.Check{Subject: w.Subject}

@@ -39,7 +39,7 @@ func pendingAnswer(m events.JobMessage) bool { return m.Answers && !m.Posted }
 func Answering(j Record) bool { return slices.ContainsFunc(Messages(j), pendingAnswer) }
 
 // IfDelivered returns j as if the replies on their way had answered their mail already. So it shows what a person still owes.
-// Below feature level 5, a record is stored in this form.
+// Releases before 0.5.0 stored a record in this form.
 func IfDelivered(j Record) Record {
 	for i, m := range Messages(j) {
 		if pendingAnswer(m) {

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/fleet/removed"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
+	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
 	"github.com/seat-tenure/tenure/internal/lib/exitcode"
 )
 
@@ -84,8 +85,14 @@ func (m *machine) rehearseStart(ctx context.Context, c *broker.Conn) error {
 	keeper := roster.New(roster.Deps{Node: m.Config.Node.ID, Store: store, Shell: shell, Now: m.Now, Log: slog.New(slog.DiscardHandler)})
 	keeper.KeepApplied = m.Config.Company.KeepApplied
 
+	clock := broker.NewLogClock(store.Stream(events.StreamFleet), m.Now, store.LeaseTTL())
+	fleet := upgrade.Fleet{Store: store, Shell: shell, Unseen: clock.UnseenFor}
+
 	err = insist(commands.DryRun(ctx), func(ctx context.Context) error {
 		if err := removed.Check(ctx, store, m.Config.Node.ID); err != nil {
+			return err
+		}
+		if err := fleet.AwaitOlderNodes(ctx, clock, m.Log); err != nil {
 			return err
 		}
 

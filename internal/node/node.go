@@ -128,9 +128,13 @@ func (n *Node) markLog(ctx context.Context) error {
 	if err := insist(ctx, n.logClock.Sample); err != nil {
 		return err
 	}
-	if err := insist(ctx, func(ctx context.Context) error { return n.fleet().ReachFloor(ctx, n.logClock, n.Log) }); err != nil {
+	if err := insist(ctx, func(ctx context.Context) error { return n.fleet().AwaitOlderNodes(ctx, n.logClock, n.Log) }); err != nil {
 		return err
 	}
+	if err := insist(ctx, func(ctx context.Context) error { return n.fleet().RaiseToFloor(ctx, n.Log) }); err != nil {
+		return err
+	}
+
 	if err := insist(ctx, func(ctx context.Context) error { return createStreams(ctx, n.Store) }); err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/server"
@@ -54,8 +55,13 @@ func BackupStopped(ctx context.Context, cfg nodeconfig.Config, w io.Writer) erro
 	if err != nil {
 		return err
 	}
-	// A fleet of an earlier release that never had a company lacks some of the streams that its backup has.
-	if err := createStreams(ctx, store); err != nil {
+
+	// A fleet without a company counts as at the floor, but an earlier release has not created the streams of that level for it.
+	_, found, err := commands.New(broker.NewLog(store), store.Subjects(), self).Company(ctx)
+	if err == nil && !found {
+		err = createStreams(ctx, store)
+	}
+	if err != nil {
 		return err
 	}
 

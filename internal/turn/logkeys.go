@@ -39,7 +39,6 @@ const (
 	logTurnForgotten       = "turn_not_remembered"
 	logSkipUnrecorded      = "skip_unrecorded"
 	logChildrenAlive       = "turn_children_alive"
-	logUnremembered        = "runner_program_not_remembered"
 )
 
 // Keys of log attributes.

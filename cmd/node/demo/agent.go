@@ -49,7 +49,7 @@ func run(script script, in io.Reader, out, log io.Writer) error {
 	if j.outcome != "" {
 		j.task, _ = turn.Resume.State.(string)
 	}
-	// The tokens are made up, so that there is usage to look at. A fleet at feature level 1 refuses the call.
+	// The tokens are made up, so that there is usage to look at.
 	_, _ = a.call("charge", map[string]int{"input_tokens": 400 + len(j.text), "output_tokens": 50})
 	reply, err := script(a, j)
 	if err != nil {

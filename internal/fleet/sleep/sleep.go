@@ -46,7 +46,6 @@ func (w *Watch) Established(ctx context.Context, t commands.Tenure) error {
 // Idle returns the seats of these tenures that may sleep. It calls rouse when the inbox of one gets mail, until that seat's
 // function is called. Mail in other mailboxes, and mail whose wake-up was lost, is left to the search at each heartbeat.
 func (w *Watch) Idle(ctx context.Context, ts []commands.Tenure, rouse func(handle string)) (unwatch map[string]func()) {
-
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 

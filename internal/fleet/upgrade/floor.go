@@ -17,12 +17,12 @@ import (
 // watchEvery is how often a starting node reads the leases of older nodes.
 const watchEvery = time.Second
 
-// ReachFloor raises a fleet that is below level.Floor to that level. A node calls it before its first write, so all its other
-// code may take the floor for granted. If an older node is alive, it writes nothing and refuses with OLDER_NODE.
+// AwaitOlderNodes returns once the fleet is at level.Floor, or may be raised to it. If a node below the floor is alive, it refuses
+// with OLDER_NODE. It writes nothing.
 //
-// A lease does not show whether its holder was killed. So ReachFloor watches the leases of older nodes until one is renewed
-// or all have lapsed, which takes one TTL at most. clock must be the one behind f.Unseen.
-func (f *Fleet) ReachFloor(ctx context.Context, clock *broker.LogClock, log *slog.Logger) error {
+// A lease does not show whether its holder was killed. So it watches the leases of older nodes until one is renewed or all
+// have lapsed, which takes about one TTL. clock must be the one behind f.Unseen.
+func (f *Fleet) AwaitOlderNodes(ctx context.Context, clock *broker.LogClock, log *slog.Logger) error {
 	var began uint64 // the end of the event log when the watch began
 	for {
 		if err := clock.Sample(ctx); err != nil {
@@ -33,17 +33,14 @@ func (f *Fleet) ReachFloor(ctx context.Context, clock *broker.LogClock, log *slo
 		if err != nil {
 			return err
 		}
-		newest, _ := r.Event.(events.CompanyApplied)
-		if newest.Level >= level.Floor {
+		if newest, _ := r.Event.(events.CompanyApplied); newest.Level >= level.Floor {
 			return nil
 		}
 
 		older, err := f.nodesBelow(ctx, level.Floor)
 		switch {
-		case err != nil:
+		case err != nil || len(older) == 0:
 			return err
-		case len(older) == 0:
-			return f.raiseToFloor(ctx, newest, log)
 		case began == 0:
 			began = clock.Head()
 			log.Warn("older_nodes_awaited", "nodes", older.String(), "wait", f.Store.LeaseTTL(),
@@ -58,10 +55,12 @@ func (f *Fleet) ReachFloor(ctx context.Context, clock *broker.LogClock, log *slo
 	}
 }
 
-// raiseToFloor repeats the newest revision at the floor. A fleet without a revision stores no level, and counts as at the floor.
-func (f *Fleet) raiseToFloor(ctx context.Context, newest events.CompanyApplied, log *slog.Logger) error {
-	if newest.Revision == 0 {
-		return nil
+// RaiseToFloor raises a fleet that is below level.Floor to that level. A node calls it after AwaitOlderNodes and before any other
+// write, so all its other code may take the floor for granted.
+func (f *Fleet) RaiseToFloor(ctx context.Context, log *slog.Logger) error {
+	from, err := broker.FleetLevel(ctx, f.Store)
+	if err != nil || from >= level.Floor {
+		return err
 	}
 	if err := broker.CreateStreams(ctx, f.Store, level.Floor); err != nil {
 		return err
@@ -71,7 +70,7 @@ func (f *Fleet) raiseToFloor(ctx context.Context, newest events.CompanyApplied, 
 	ctx = commands.Acting(ctx, f.actor(), "raise the feature level to that of release "+level.FloorRelease)
 	raised, err := f.Shell.Upgrade(ctx, level.Floor)
 	if err == nil && raised.New {
-		log.Info("feature_level_raised", "from", level.Reported(newest.Level), "to", level.Floor, "revision", raised.Revision)
+		log.Info("feature_level_raised", "from", from, "to", level.Floor, "revision", raised.Revision)
 	}
 
 	return err

@@ -1,7 +1,6 @@
 package jobhost
 
 import (
-	"context"
 	"encoding/json"
 	"strings"
 
@@ -13,7 +12,7 @@ import (
 
 // checkChange refuses the arguments that an approver has given j, unless the rules of the revision c allow them. The rules
 // are checked once more when the call is made, but then a refusal has used up the request.
-func (s *seat) checkChange(ctx context.Context, c company.Company, j job.Record, args string) error {
+func (s *seat) checkChange(c company.Company, j job.Record, args string) error {
 	role, _ := c.Role(j.Handle)
 	v := rules.Check(c, role, rules.Call{
 		Tool: j.Tool, Args: json.RawMessage(args), Requester: j.Baggage.Requester, Approved: true, Total: s.total, At: utcNow(),

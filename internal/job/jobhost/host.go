@@ -250,7 +250,7 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 		}
 		s.track(key, func(t *tracked) { j, changed, err = job.Decide(j, d, t.busy > 0, utcNow()) })
 		if changed && d.Verb == job.Change {
-			err = s.checkChange(ctx, c, j, d.Text)
+			err = s.checkChange(c, j, d.Text)
 		}
 		if err == nil && (d.DryRun || commands.DryRuns(ctx)) {
 			err = commands.ErrDryRun
