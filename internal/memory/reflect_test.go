@@ -41,7 +41,8 @@ func due(t *testing.T, f *seattest.Fleet) (all []runner.TriggerEvent) {
 		if err != nil || m.Type != events.ReflectionDue {
 			t.Fatalf("mail %+v, %v", m, err)
 		}
-		all, from = append(all, runner.TriggerEvent{ID: m.ID, Type: m.Type, Data: m.Data}), msg.Seq+1
+		all = append(all, runner.TriggerEvent{ID: m.ID, Type: m.Type, Data: m.Data})
+		from = msg.Seq + 1
 	}
 }
 

@@ -55,7 +55,9 @@ func (s *alarmedShop) start(id string, changes ...func(*node.Given)) *hosted {
 	dir := s.t.TempDir()
 	os.WriteFile(filepath.Join(dir, "mailbox"), []byte(emailtest.Password), 0o600)
 	s.node = boot(s.t, s.Fleet, id, []byte(s.doc), func(g *node.Given) {
-		g.Secrets.Dir, g.EmailDial, g.Runner = dir, s.provider.Dial, func(company.Role) runner.Runner { return s }
+		g.Secrets.Dir = dir
+		g.EmailDial = s.provider.Dial
+		g.Runner = func(company.Role) runner.Runner { return s }
 		for _, change := range changes {
 			change(g)
 		}

@@ -76,7 +76,10 @@ func (s *publicShop) takeOver() {
 	os.WriteFile(filepath.Join(dir, "site"), []byte(publicSecret), 0o600)
 	s.boots++
 	s.node = boot(s.t, s.Fleet, fmt.Sprint("n", s.boots), []byte(s.doc), func(g *node.Given) {
-		g.Hooks, g.Secrets.Dir, g.EmailDial, g.Runner = newMemoryListener(), dir, s.provider.Dial, func(company.Role) runner.Runner { return s }
+		g.Hooks = newMemoryListener()
+		g.Secrets.Dir = dir
+		g.EmailDial = s.provider.Dial
+		g.Runner = func(company.Role) runner.Runner { return s }
 	})
 	s.Until(func() bool { return s.node.held() == 2 })
 	s.Advance(time.Second)

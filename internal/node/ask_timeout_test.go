@@ -43,7 +43,8 @@ roles:
 func (f *askFleet) start(id string, doc []byte) *hosted {
 	h := boot(f.t, f.Fleet, id, doc, func(g *node.Given) {
 		g.Config.Mailbox.AskTimeout, g.Config.Mailbox.Tick = askTimeout, askTick
-		g.Runner, g.Sandboxes = func(company.Role) runner.Runner { return f }, &f.sandboxes
+		g.Runner = func(company.Role) runner.Runner { return f }
+		g.Sandboxes = &f.sandboxes
 	})
 	f.Until(func() bool { return h.held() == 1 })
 	return h

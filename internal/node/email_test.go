@@ -58,7 +58,9 @@ func (m *mailroom) takeOver() {
 	os.WriteFile(filepath.Join(dir, "mailbox"), []byte(emailtest.Password), 0o600)
 	m.boots++
 	m.node = boot(m.t, m.Fleet, fmt.Sprint("n", m.boots), []byte(m.doc), func(g *node.Given) {
-		g.Secrets.Dir, g.EmailDial, g.Runner = dir, m.provider.Dial, func(company.Role) runner.Runner { return m.frontDesk }
+		g.Secrets.Dir = dir
+		g.EmailDial = m.provider.Dial
+		g.Runner = func(company.Role) runner.Runner { return m.frontDesk }
 	})
 	m.Until(func() bool { return m.node.held() == 2 })
 	m.Advance(time.Second)

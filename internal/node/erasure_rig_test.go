@@ -66,7 +66,9 @@ func newSagaShop(t *testing.T, concurrency int, scope string) *sagaShop {
 func (s *sagaShop) start(id, doc string) {
 	refund := tool.New("shop__refund", "Refunds.", true, func(context.Context, tool.Call, struct{ Order string }) (any, error) { return "refunded", nil })
 	s.nodes[id] = boot(s.t, s.Fleet, id, []byte(doc), func(g *node.Given) {
-		g.Store, g.Tools, g.Runner = steppingStore{g.Store, s}, []tool.Tool{refund}, func(company.Role) runner.Runner { return s }
+		g.Store = steppingStore{g.Store, s}
+		g.Tools = []tool.Tool{refund}
+		g.Runner = func(company.Role) runner.Runner { return s }
 	})
 }
 

@@ -35,7 +35,8 @@ func TestASeatCallsAGivenTool(t *testing.T) {
 			return 7, nil
 		})
 		boot(t, f, "a", nil, func(g *node.Given) {
-			g.Tools, g.Runner = []tool.Tool{stock}, func(company.Role) runner.Runner { return callerOf("stock") }
+			g.Tools = []tool.Tool{stock}
+			g.Runner = func(company.Role) runner.Runner { return callerOf("stock") }
 		})
 		if err := post(t.Context(), f.Op, "x", "m-1"); err != nil {
 			t.Fatal(err)

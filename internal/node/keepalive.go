@@ -27,6 +27,7 @@ func (r runners) keptIfAsked(role company.Role, exec program.Exec) runner.Runner
 
 // inSlots gives each running turn of the role folders of its own.
 func (r runners) inSlots(role company.Role, exec program.Exec) program.Exec {
-	exec.Concurrency, exec.Slots = role.MaxTurns(), r.programs
+	exec.Concurrency = role.MaxTurns()
+	exec.Slots = r.programs
 	return exec
 }

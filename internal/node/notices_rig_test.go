@@ -103,7 +103,9 @@ func (s *noticeShop) restart(id string) {
 	})
 	node := boot(s.t, s.Fleet, id, []byte(noticeShopDoc), func(g *node.Given) {
 		g.Hooks, g.Secrets.Dir, g.Config.Slack.URL, g.SlackTransport = newMemoryListener(), dir, slacktest.URL, s.slack
-		g.EmailDial, g.Tools, g.Runner = s.provider.Dial, []tool.Tool{refund, lookup, notes}, func(company.Role) runner.Runner { return s }
+		g.EmailDial = s.provider.Dial
+		g.Tools = []tool.Tool{refund, lookup, notes}
+		g.Runner = func(company.Role) runner.Runner { return s }
 	})
 	s.nodes[id], s.booted = node, append(s.booted, node)
 	s.Until(func() bool { return node.held() == 1 })

@@ -246,7 +246,8 @@ func TestPreviewsEndWithTheToken(t *testing.T) {
 	}
 	allow(memoryToken)
 	whileWatched(t, narratorDoc, func(g *node.Given) {
-		g.Runner, g.API.Tokens = func(company.Role) runner.Runner { return narrator{} }, tokens.Load
+		g.Runner = func(company.Role) runner.Runner { return narrator{} }
+		g.API.Tokens = tokens.Load
 	}, func(t *testing.T, w *watched) {
 		s := w.holder.stream(t, streamMail, "m", `"One HANG Two"`).expect(acceptedEvent, "text .*")
 		allow(frontDeskReader)

@@ -68,7 +68,9 @@ func inRightsWorld(t *testing.T, test func(*testing.T, *rightsWorld)) {
 		secrets := t.TempDir()
 		os.WriteFile(filepath.Join(secrets, "signing"), []byte("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"), 0o600)
 		w.node = boot(t, w.Fleet, "n1", []byte(rightsDoc), func(g *node.Given) {
-			g.Runner, g.API.Tokens, g.Secrets.Dir = func(company.Role) runner.Runner { return w }, w.tokens.Load, secrets
+			g.Runner = func(company.Role) runner.Runner { return w }
+			g.API.Tokens = w.tokens.Load
+			g.Secrets.Dir = secrets
 		})
 		w.Until(func() bool { return w.node.held() == 3 })
 		deps := w.node.Deps()

@@ -76,10 +76,12 @@ func (r runners) execRunner(role company.Role) runner.Runner {
 }
 
 func (r runners) cliRunner(role company.Role) runner.Runner {
-	agent, exec := role.Runner.Agent, r.inSlots(role, r.program(role))
+	agent := role.Runner.Agent
+	exec := r.inSlots(role, r.program(role))
 	kind, task := program.CLIKinds[agent.Name], agent.Prompt+howTurnsWork+whoseTools
 	if agent.Name == company.OtherAgent {
-		kind, task = program.OtherCLI(agent.Command, agent.Env, agent.Config), agent.Prompt+howTurnsWork
+		kind = program.OtherCLI(agent.Command, agent.Env, agent.Config)
+		task = agent.Prompt + howTurnsWork
 	}
 	task += aboutDocuments(role) + whereItWorks(r.n.company(), role)
 	exec.Program, exec.Timeout = kind.Program[:1], agent.Timeout
@@ -92,7 +94,8 @@ func (r runners) cliRunner(role company.Role) runner.Runner {
 }
 
 func (r runners) acpRunner(role company.Role) runner.Runner {
-	agent, exec := role.Runner.Agent, r.inSlots(role, r.program(role))
+	agent := role.Runner.Agent
+	exec := r.inSlots(role, r.program(role))
 	exec.Program, exec.Timeout = agent.Command, agent.Timeout
 	return program.ACP{
 		Exec: exec, Task: agent.Prompt + howTurnsWork + whoseToolsOverACP + aboutDocuments(role) + whereItWorks(r.n.company(), role), Permit: role.Runner.Permit(),
@@ -120,7 +123,8 @@ func modelOf(c company.Company, role company.Role, providers *provider.Pool) mod
 	m := role.Runner.Model
 	made := model.Model{Models: providers.Chain(role.Runner.Models()), Review: m.Review, History: m.HistoryTokens(), Timeout: m.Timeout}
 	if m.Style == company.StyleChat {
-		made.Task, made.ChatStyle = chatTask(c, role), true
+		made.Task = chatTask(c, role)
+		made.ChatStyle = true
 	} else {
 		made.Task = m.Prompt + howTurnsWork + aboutDocuments(role) + whereItWorks(c, role)
 	}

@@ -65,7 +65,8 @@ func (g *gate) begin(ctx context.Context, a *attempt) (context.Context, *flight)
 // over notes how the turn ended.
 func (f *flight) over(err error) {
 	f.end(nil)
-	f.took, f.stopped = time.Since(f.began), errors.Is(err, runner.ErrStoppedByPerson)
+	f.took = time.Since(f.began)
+	f.stopped = errors.Is(err, runner.ErrStoppedByPerson)
 	if errors.Is(err, subprocess.ErrAlive) {
 		f.left = err
 	}

@@ -84,7 +84,8 @@ func (p PersonTurn) completion(tenure commands.Tenure, t *Turn) events.TurnCompl
 		c.Outcome = events.OutcomeFailed
 		c.Why = events.NoAnswerFrom(m.Handle)
 	default:
-		c.Outcome, c.Why = events.OutcomeStopped, runner.ErrStoppedByPerson.Error()
+		c.Outcome = events.OutcomeStopped
+		c.Why = runner.ErrStoppedByPerson.Error()
 	}
 
 	return c

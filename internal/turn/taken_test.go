@@ -343,7 +343,8 @@ func TestTheRecordOfATakenTurnIsFinal(t *testing.T) {
 		f, jobs := fleetOf(t), &takenJobs{}
 		leveltest.Raise(t, f.Conn)
 		d := sit(t, f, &agent{}, func(w *turn.Worker) {
-			w.Jobs, w.Records = jobs, &turn.Records{PersonExchange: model.PersonExchange, Writer: steps.NewWriter(f.Op, w.Log), Revision: func() (uint64, bool) { return 1, true }}
+			w.Jobs = jobs
+			w.Records = &turn.Records{PersonExchange: model.PersonExchange, Writer: steps.NewWriter(f.Op, w.Log), Revision: func() (uint64, bool) { return 1, true }}
 			go w.Records.Writer.Run(t.Context())
 		})
 		d.agent.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {

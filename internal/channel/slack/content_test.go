@@ -284,7 +284,9 @@ func TestSignOfWork(t *testing.T) {
 		}
 		work := func() (during bool) {
 			var attempt turn.Turn
-			attempt.Seat, attempt.Baggage.ReplyTo, attempt.Events = "a", d.thread.String(), []runner.TriggerEvent{{ID: d.thread.String()}}
+			attempt.Seat = "a"
+			attempt.Baggage.ReplyTo = d.thread.String()
+			attempt.Events = []runner.TriggerEvent{{ID: d.thread.String()}}
 			began := time.Now()
 			connector.ShowThread(t.Context(), &attempt, func(context.Context) (runner.Reply, error) {
 				if time.Since(began) > 0 {

@@ -26,7 +26,8 @@ func TestUnderRulesAReplyAnswersOnlyItsRequester(t *testing.T) {
 			}
 			d.Inject("conversations.replies", "C1", slacktest.Respond(`{"ok":true,"messages":[{"ts":"1.1","user":"U1"},{"ts":"1.2","user":"U2"}]}`))
 			var attempt turn.Turn
-			attempt.Seat, attempt.Events = "a", []runner.TriggerEvent{{ID: "slack:C1:2.5"}}
+			attempt.Seat = "a"
+			attempt.Events = []runner.TriggerEvent{{ID: "slack:C1:2.5"}}
 			attempt.Baggage.ReplyTo, attempt.Baggage.Requester.Sender = d.thread.String(), "slack:U1"
 			connector := slack.NewConnector(d.api, func() (company.Company, bool) { return c, true }, slog.New(slog.DiscardHandler))
 			_, err = connector.ShowThread(t.Context(), &attempt, func(context.Context) (runner.Reply, error) {

@@ -257,7 +257,7 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 		}
 		return j, changed, err
 	})
-	if errors.Is(err, runner.ErrFenced) || err != nil && h.of(handle) != s {
+	if errors.Is(err, runner.ErrFenced) || (err != nil && h.of(handle) != s) {
 		return 0, changingHands(handle)
 	}
 	return position, err

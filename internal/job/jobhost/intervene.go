@@ -58,7 +58,7 @@ func (h *Host) Intervene(ctx context.Context, handle string, epoch uint64, in jo
 	})
 	select {
 	case r := <-done:
-		if errors.Is(r.err, runner.ErrFenced) || r.err != nil && h.of(handle) != s {
+		if errors.Is(r.err, runner.ErrFenced) || (r.err != nil && h.of(handle) != s) {
 			r.err = changingHands(handle)
 		}
 		return r.Intervened, r.err

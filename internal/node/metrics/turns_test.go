@@ -127,7 +127,8 @@ func TestTurns(t *testing.T) {
 		}
 		m, a := metrics.New("test"), &agent{runs: map[string]int{}}
 		n := nodetest.Start(t.Context(), f, "a", func(_ *nodetest.Node, g *node.Given) {
-			g.Metrics, g.Runner = m, func(company.Role) runner.Runner { return a }
+			g.Metrics = m
+			g.Runner = func(company.Role) runner.Runner { return a }
 		})
 		defer func() { _ = n.Stop() }()
 		f.Until(func() bool { return len(n.Held()) == 2 })

@@ -247,7 +247,8 @@ func (p *chatPlay) next(chat bool) chatTurn {
 		at := p.draw.IntN(len(p.jobs))
 		played.resumed = p.jobs[at]
 		p.jobs = slices.Delete(p.jobs, at, at+1)
-		req.Events, req.Resume = []runner.TriggerEvent{p.outcome(played.resumed)}, &played.resumed.resume
+		req.Events = []runner.TriggerEvent{p.outcome(played.resumed)}
+		req.Resume = &played.resumed.resume
 	} else {
 		for n := range 1 + p.draw.IntN(5)/3 {
 			req.Events = append(req.Events, p.mail(n))

@@ -156,7 +156,8 @@ func BenchmarkChatRequest(b *testing.B) {
 			})
 			m := chatModel(&llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}, chat)
 			req, _ := p.withRecords(p.request())
-			req.Events, p.over = []runner.TriggerEvent{p.mail(0)}, false
+			req.Events = []runner.TriggerEvent{p.mail(0)}
+			p.over = false
 			b.ReportAllocs()
 			for b.Loop() {
 				if _, err := m.Run(b.Context(), req, p); err != nil {
@@ -183,7 +184,8 @@ func TestAChatIsToldWhoReadsUnlessThatIsTheWriter(t *testing.T) {
 		{replyTo: visitor, postedIn: "a visitor", silence: true, want: "NO_REPLY"},
 	} {
 		var tn turn.Turn
-		tn.Events, tn.Baggage.ReplyTo = []runner.TriggerEvent{{ID: "m", Type: events.ExternalNotification, Sender: visitor, Data: []byte(`"Hi"`)}}, c.replyTo
+		tn.Events = []runner.TriggerEvent{{ID: "m", Type: events.ExternalNotification, Sender: visitor, Data: []byte(`"Hi"`)}}
+		tn.Baggage.ReplyTo = c.replyTo
 		tn.Before = []tool.Past{{Tool: "approved_call", Approved: true}}
 		if c.asks {
 			tn.Questions.Owed = []events.OpenQuestion{{From: "cto"}}

@@ -39,9 +39,11 @@ func (g givenRounds) Run(ctx context.Context, req runner.Request, calls runner.C
 	if err != nil {
 		return runner.Reply{}, err
 	}
-	reply, err := runner.Reply{JSON: json.RawMessage("null"), Messages: storedMessages(run.said)}, runner.ErrAsked
+	reply := runner.Reply{JSON: json.RawMessage("null"), Messages: storedMessages(run.said)}
+	err = runner.ErrAsked
 	if last != nil {
-		reply, err = runner.InWords(last.Content), nil
+		reply = runner.InWords(last.Content)
+		err = nil
 	}
 	if run.past != nil {
 		req.Recording.Exchange = run.exchange(reply, err)

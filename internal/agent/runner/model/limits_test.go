@@ -76,7 +76,8 @@ func TestAQueueForAProviderIsNoFaultOfTheRequest(t *testing.T) {
 func TestASmallRequestWaitsForALimitIfItsTurnHasTheTime(t *testing.T) {
 	for seconds, waits := range map[string]bool{"10": true, "40": false} {
 		synctest.Test(t, func(t *testing.T) {
-			req, asked := runnertest.Request(), 0
+			req := runnertest.Request()
+			asked := 0
 			req.Attempt = 3 // earlier ones do not wait
 			once := func(context.Context, string) *http.Response {
 				asked++

@@ -213,7 +213,8 @@ func TestALargeRequestYieldsAfterAShortOneHasFailed(t *testing.T) {
 	})
 	synctest.Test(t, func(t *testing.T) {
 		data, _ := json.Marshal(strings.Repeat("a", 2*provider.Large))
-		req, began := runner.Request{Attempt: 3, Events: []runner.TriggerEvent{{Data: data}}}, time.Now()
+		req := runner.Request{Attempt: 3, Events: []runner.TriggerEvent{{Data: data}}}
+		began := time.Now()
 		_, err := model.Model{Models: provider.Of(chat, chat)}.Run(t.Context(), req, asks{fenced: func() bool { return false }})
 		if took := time.Since(began); !runnertest.IsLimit(err) || took > time.Minute {
 			t.Errorf("after %v: %v", took, err)

@@ -40,7 +40,8 @@ func TestModelRunsManyTurnsAtOnce(t *testing.T) {
 			}
 			return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__read"}, {Name: "shop__read"}}}
 		})
-		m, tools := model.Model{Chat: server.Chat("m"), Task: "Read."}, []tool.Tool{{Name: "shop__read", Hints: []byte(`{}`), Args: json.RawMessage(`{"type":"object"}`)}}
+		m := model.Model{Chat: server.Chat("m"), Task: "Read."}
+		tools := []tool.Tool{{Name: "shop__read", Hints: []byte(`{}`), Args: json.RawMessage(`{"type":"object"}`)}}
 		var turns sync.WaitGroup
 		for i := range 100 {
 			turns.Go(func() {

@@ -20,7 +20,8 @@ func leaveBehind(t *testing.T, started *subprocess.Started, seat string) *witnes
 	t.Setenv(runnertest.Protected, "1")
 	e, _ := execOf(t, "family", "scrubbed", "done")
 	e.Mark.Started = started
-	w, req := &witness{t: t}, runnertest.Request()
+	w := &witness{t: t}
+	req := runnertest.Request()
 	req.Seat = seat
 	reply, err := e.Run(t.Context(), req, w)
 	if string(reply.JSON) != `"all born"` || !errors.Is(err, subprocess.ErrAlive) {

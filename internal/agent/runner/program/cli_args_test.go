@@ -35,7 +35,8 @@ func TestForSeat(t *testing.T) {
 		{"codex", "resume --last --all -", true, "codex exec… --ephemeral -"},
 		{"codex", "resume 1234 -", true, "codex exec… --ephemeral fork 1234 -"},
 	} {
-		kind, args := program.CLIKinds[c.agent], strings.Fields(c.args)
+		kind := program.CLIKinds[c.agent]
+		args := strings.Fields(c.args)
 		got := strings.Replace(strings.Join(kind.ForSeat(args, c.scoped).Program, " "), " "+strings.Join(kind.Program[2:], " "), "…", 1)
 		if got != c.want || strings.Join(args, " ") != c.args {
 			t.Errorf("%s, scoped %t: got %s, want %s; the role's are now %q", c.args, c.scoped, got, c.want, args)

@@ -16,7 +16,8 @@ import (
 // TestTurnsShareReadsOfSecrets: those that come during a read share the next one, which no turn of another role gets.
 func TestTurnsShareReadsOfSecrets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		programs, reads := &program.Programs{}, 0
+		programs := &program.Programs{}
+		reads := 0
 		var turns sync.WaitGroup
 		run := func(role, want string) {
 			k := program.KeptExec{Programs: programs, Multiplex: true, Current: func() bool { return role == "new" }}
@@ -26,7 +27,7 @@ func TestTurnsShareReadsOfSecrets(t *testing.T) {
 				return program.Env{}, fmt.Errorf("read %d by %s", reads, role)
 			}
 			turns.Go(func() {
-				if _, err := k.Run(t.Context(), runnertest.Request(), nil); err == nil || !strings.HasSuffix(err.Error(), want) {
+				if _, err := k.Run(t.Context(), runnertest.Request(), runnertest.Calls{}); err == nil || !strings.HasSuffix(err.Error(), want) {
 					t.Errorf("got %v, want %s", err, want)
 				}
 			})

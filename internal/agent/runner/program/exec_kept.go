@@ -62,7 +62,8 @@ func (k KeptExec) Traits() runner.Traits {
 func (k KeptExec) Run(ctx context.Context, req runner.Request, calls runner.Calls) (reply runner.Reply, err error) {
 	ended := k.began(req)
 	defer func() { ended(reply, err) }()
-	req.RunID, req.TraceParent = rand.Text(), cmp.Or(tracing.TraceParent(ctx), req.Baggage.TraceParent)
+	req.RunID = rand.Text()
+	req.TraceParent = cmp.Or(tracing.TraceParent(ctx), req.Baggage.TraceParent)
 	first, err := runner.EncodeTurn(req)
 	if err != nil {
 		return runner.Reply{}, err

@@ -203,10 +203,11 @@ func TestKeptProgramsAreBounded(t *testing.T) {
 }
 
 func TestKeptTurnHasItsTraceParent(t *testing.T) {
-	k, req := keptRunner(t, `while read -r turn; do echo "{\"type\":\"done\",\"reply\":$turn}"; done`), runnertest.Request()
+	k := keptRunner(t, `while read -r turn; do echo "{\"type\":\"done\",\"reply\":$turn}"; done`)
+	req := runnertest.Request()
 	for i := range 2 {
 		req.Baggage.TraceParent = fmt.Sprintf("00-%032x-%016x-01", i+1, 1)
-		if reply, err := k.Run(t.Context(), req, nil); !strings.Contains(string(reply.JSON), `"traceparent":"`+req.Baggage.TraceParent) {
+		if reply, err := k.Run(t.Context(), req, runnertest.Calls{}); !strings.Contains(string(reply.JSON), `"traceparent":"`+req.Baggage.TraceParent) {
 			t.Errorf("got %s, %v", reply.JSON, err)
 		}
 	}

@@ -72,7 +72,9 @@ func limited(t *testing.T, e program.Exec, hosts ...string) program.Exec {
 	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
-	e.Hidden, e.Folder, e.Network = []string{}, subprocess.Folder{Path: t.TempDir()}, &program.Egress{Hosts: hosts}
+	e.Hidden = []string{}
+	e.Folder = subprocess.Folder{Path: t.TempDir()}
+	e.Network = &program.Egress{Hosts: hosts}
 	return e
 }
 

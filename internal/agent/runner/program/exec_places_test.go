@@ -139,7 +139,8 @@ func TestIdleProgramsMakeRoom(t *testing.T) {
 // TestNewScopeTakesNoPlaceThatIsNotThere: the seat's idle program is replaced instead.
 func TestNewScopeTakesNoPlaceThatIsNotThere(t *testing.T) {
 	k := keptRunner(t, loop, reportsPid)
-	k.Concurrency, k.Scope = 3, func(req runner.Request) string { return req.Events[0].ID }
+	k.Concurrency = 3
+	k.Scope = func(req runner.Request) string { return req.Events[0].ID }
 	k.Programs.Limit(0, everySeat, func(string) {})
 	first := pinned(t, together(t, k, "writer", "ada")[0])
 	together(t, k, "writer", "bob")

@@ -26,7 +26,9 @@ func FuzzRouter(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, output []byte) {
-		r, running, faulted := program.NewRouter("a", "b"), map[string]bool{"a": true, "b": true}, map[string]bool{}
+		r := program.NewRouter("a", "b")
+		running := map[string]bool{"a": true, "b": true}
+		faulted := map[string]bool{}
 		for line := range bytes.SplitSeq(output[:min(len(output), runner.MaxLine)], []byte("|")) {
 			var named struct{ Run, Type string }
 			json.Unmarshal(line, &named)
@@ -57,7 +59,8 @@ func FuzzRouter(f *testing.F) {
 // TestRouterBoundsEachTurn: a turn that takes no lines gets one fault and its last line, and holds up no other.
 func TestRouterBoundsEachTurn(t *testing.T) {
 	for _, size := range []int{1, runner.MaxLine / 2} {
-		r, call := program.NewRouter("a", "b"), fmt.Appendf(nil, `{"type":"call","run":"a","id":"1","tool":"t","args":%q}`, strings.Repeat("x", size))
+		r := program.NewRouter("a", "b")
+		call := fmt.Appendf(nil, `{"type":"call","run":"a","id":"1","tool":"t","args":%q}`, strings.Repeat("x", size))
 		fit := min(program.MaxQueued, program.MaxQueuedBytes/len(call))
 		for range fit + 5 {
 			r.Route(call)

@@ -39,7 +39,8 @@ func (m Sessions) Begin(ctx context.Context, req runner.Request) (context.Contex
 		use.Mail = append(use.Mail, e.ID)
 	}
 	if r := req.Recollection; r != nil {
-		use.Scope, use.Forgot = r.Scope(), r.Forgot
+		use.Scope = r.Scope()
+		use.Forgot = r.Forgot
 		use.Continues = func(turns []string) func() string {
 			r.Omit(turns)
 			return func() string { return recap(r.Episodes()) }

@@ -90,7 +90,8 @@ func TestAgentOfAnotherUserFindsItsTools(t *testing.T) {
 	}
 	defer l.Close()
 	e, _ := execOf(t)
-	e.Env, e.Folder = func(context.Context) (program.Env, error) { return program.Env{User: user}, nil }, folder
+	e.Env = func(context.Context) (program.Env, error) { return program.Env{User: user}, nil }
+	e.Folder = folder
 	kind := program.CLIKind{
 		Program: []string{"sh", "-c", "cat {config} >&2; stat -c '%U %a' {config} >&2"},
 		Config:  func(string, string) []byte { return []byte("the gateway\n") }, Says: program.CLIKinds["claude-code"].Says,
