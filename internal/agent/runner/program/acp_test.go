@@ -71,7 +71,7 @@ func TestACP(t *testing.T) {
 		"no answer":          {nil, "", "ended without an answer", "", ""},
 		"a denial is named":  {[]string{`ask {"toolCallId":"1","kind":"edit"}`}, "", "denied permission to use edit", "", "[]"},
 		"half an answer":     {[]string{"say Dear", "exit"}, "", "before it had answered", "", ""},
-		"a rate limit":       {[]string{limited}, "", "rateLimitError", "", ""},
+		"a rate limit":       {[]string{limited}, "", "RateLimitError", "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
