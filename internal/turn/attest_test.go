@@ -28,9 +28,9 @@ type notary struct {
 	concluded events.CallOutcome
 }
 
-func (n *notary) Begin(*turn.Turn, turn.DueJob) turn.JobAttempt { return n }
-func (*notary) Commit(context.Context, turn.TurnEnd) error      { return nil }
-func (*notary) Approval() events.Approval                       { return events.Approval{} }
+func (n *notary) Begin(*turn.Turn) turn.JobAttempt         { return n }
+func (*notary) Commit(context.Context, turn.TurnEnd) error { return nil }
+func (*notary) Approval() events.Approval                  { return events.Approval{} }
 
 func (n *notary) Attest(context.Context, string, int, string, rules.Verdict) error {
 	if n.meanwhile != nil {

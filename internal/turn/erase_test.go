@@ -162,6 +162,8 @@ func (herJob) Claim(context.Context) error   { return nil }
 func (herJob) Launch(context.Context) error  { return nil }
 func (j herJob) Erase(context.Context) error { j.stored.Store(true); return nil }
 
+func (j herJob) Resume(*turn.Turn) turn.JobAttempt { return j.oneJob }
+
 func (herJob) Trigger() (events.Mail, bool) {
 	return events.Mail{Handle: "dev", ID: "hers", Type: events.JobFinished}, true
 }

@@ -28,8 +28,8 @@ type Jobs interface {
 	// Receive takes the control mail at seq. It returns nil if nothing is left to do, and a refusal for mail
 	// that it does not understand.
 	Receive(ctx context.Context, seq uint64, mail events.Mail) (DueJob, error)
-	// Begin returns the jobs' side of an attempt. due is the job that it resumes, or nil.
-	Begin(t *Turn, due DueJob) JobAttempt
+	// Begin returns the jobs' side of an attempt that resumes no job.
+	Begin(t *Turn) JobAttempt
 
 	// Taken reports whether a person has taken the conversation (ADR 0115). It must not block.
 	Taken(handle, conversation string) bool
@@ -57,6 +57,8 @@ type DueJob interface {
 	Trigger() (mail events.Mail, ok bool)
 	// Claim ties the job to this message, so that copies are dropped while it waits.
 	Claim(ctx context.Context) error
+	// Resume returns the jobs' side of an attempt that resumes the job.
+	Resume(t *Turn) JobAttempt
 	// Launch records the next launch and starts it.
 	Launch(ctx context.Context) error
 	// Stick gives up on resuming until a person retries.

@@ -22,19 +22,22 @@ import (
 type decidedJobs struct{ oneJob }
 
 func (decidedJobs) Take(context.Context, uint64, events.Mail) (bool, error) { return false, nil }
-func (j decidedJobs) Begin(*turn.Turn, turn.DueJob) turn.JobAttempt         { return j }
+func (j decidedJobs) Begin(*turn.Turn) turn.JobAttempt                      { return j }
 func (decidedJobs) Suspended() string                                       { return "" }
 func (decidedJobs) Commit(context.Context, turn.TurnEnd) error              { return nil }
 
-func (decidedJobs) Receive(_ context.Context, _ uint64, m events.Mail) (turn.DueJob, error) {
+func (j decidedJobs) Receive(_ context.Context, _ uint64, m events.Mail) (turn.DueJob, error) {
 	m.Type = events.TaskAssigned
-	return decidedJob{mail: m}, nil
+	return decidedJob{mail: m, attempt: j}, nil
 }
 
 type decidedJob struct {
 	turn.DueJob
-	mail events.Mail
+	mail    events.Mail
+	attempt turn.JobAttempt
 }
+
+func (j decidedJob) Resume(*turn.Turn) turn.JobAttempt { return j.attempt }
 
 func (j decidedJob) ID() string                   { return j.mail.ID }
 func (j decidedJob) Trigger() (events.Mail, bool) { return j.mail, true }

@@ -26,7 +26,7 @@ type verdicts struct {
 func (*verdicts) Any(string) bool                                         { return false }
 func (*verdicts) Take(context.Context, uint64, events.Mail) (bool, error) { return false, nil }
 func (*verdicts) Continues(events.Mail) bool                              { return false }
-func (v *verdicts) Begin(*turn.Turn, turn.DueJob) turn.JobAttempt         { return v }
+func (v *verdicts) Begin(*turn.Turn) turn.JobAttempt                      { return v }
 func (*verdicts) Suspended() string                                       { return "" }
 func (*verdicts) Close(bool, error)                                       {}
 func (*verdicts) Open(context.Context, func(string, json.RawMessage) (tool.Past, error)) error {

@@ -42,7 +42,7 @@ func (m ruledMemory) Calling(ctx context.Context, t *turn.Turn, c events.Outside
 	return m.diary.Calling(ctx, t, c, here)
 }
 
-func (r *ruledTurn) Begin(*turn.Turn, turn.DueJob) turn.JobAttempt { return r }
+func (r *ruledTurn) Begin(*turn.Turn) turn.JobAttempt { return r }
 
 func (r *ruledTurn) Open(_ context.Context, call func(string, json.RawMessage) (tool.Past, error)) error {
 	if !r.approved {

@@ -61,7 +61,7 @@ func (j *takenJobs) Keep(_ context.Context, a job.Arrival) (bool, error) {
 	return true, nil
 }
 
-func (j *takenJobs) Begin(*turn.Turn, turn.DueJob) turn.JobAttempt { return j }
+func (j *takenJobs) Begin(*turn.Turn) turn.JobAttempt { return j }
 
 func (j *takenJobs) Open(ctx context.Context, call func(string, json.RawMessage) (tool.Past, error)) error {
 	if j.open == nil {
@@ -72,7 +72,7 @@ func (j *takenJobs) Open(ctx context.Context, call func(string, json.RawMessage)
 
 func (j *takenJobs) Receive(_ context.Context, _ uint64, m events.Mail) (turn.DueJob, error) {
 	m.Type = events.TaskAssigned
-	return waitingJob{decidedJob{mail: m}, j}, nil
+	return waitingJob{decidedJob{mail: m, attempt: j}, j}, nil
 }
 
 type waitingJob struct {

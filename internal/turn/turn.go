@@ -94,7 +94,11 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 	}
 	w.blankErased(a.turn)
 	if w.Jobs != nil {
-		a.jobs = w.Jobs.Begin(a.turn, a.due)
+		begin := w.Jobs.Begin
+		if a.due != nil {
+			begin = a.due.Resume
+		}
+		a.jobs = begin(a.turn)
 		defer func() { a.jobs.Close(a.recorded, a.err) }()
 	}
 	w.work(w.startRecord(running, a.turn, a.box.m.Tenure.Owner), a)

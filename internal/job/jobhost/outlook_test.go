@@ -110,7 +110,7 @@ func TestOnlyTheHolderAnswersAboutRules(t *testing.T) {
 func (h *bareHost) begin(t tool.Tool, who events.Requester) func(args string) rules.Verdict {
 	running := &turn.Turn{Request: runner.Request{Seat: "dev", Events: []runner.TriggerEvent{{ID: "a"}}, Tools: []tool.Tool{tool.OfServer(t, nil)}}}
 	running.Baggage.Requester = who
-	attempt := h.Begin(running, nil)
+	attempt := h.Begin(running)
 	if err := attempt.Open(h.t.Context(), nil); err != nil {
 		h.t.Fatal(err)
 	}

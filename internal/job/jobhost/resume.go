@@ -50,11 +50,10 @@ type attempt struct {
 type caller = func(name string, args json.RawMessage) (tool.Past, error)
 
 // Begin implements turn.Jobs.
-func (h *Host) Begin(t *turn.Turn, due turn.DueJob) turn.JobAttempt {
-	a := &attempt{seat: h.of(t.Seat), turn: t}
-	a.due, _ = due.(*dueJob)
-	return a
-}
+func (h *Host) Begin(t *turn.Turn) turn.JobAttempt { return &attempt{seat: h.of(t.Seat), turn: t} }
+
+// Resume implements turn.DueJob.
+func (d *dueJob) Resume(t *turn.Turn) turn.JobAttempt { return &attempt{seat: d.seat, turn: t, due: d} }
 
 func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	c, revision := a.newest()
