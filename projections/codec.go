@@ -22,9 +22,11 @@ func Encode(key string, row any) ([]byte, error) {
 
 // decode reads a row that came from rows.
 func decode[T any](rows RowReader, kr KeyRow) (row T, err error) {
-	if into := new(T); rows.Unmarshal(kr.Row, into) == nil {
-		return *into, nil
+	if rows.Unmarshal(kr.Row, &row) == nil {
+		return row, nil
 	}
+
+	row = *new(T) // the failure may have left a part of the row
 	if err := json.Unmarshal(kr.Row, &row); err != nil {
 		return row, fmt.Errorf("row %s: %w", kr.Key, err)
 	}
