@@ -11,7 +11,6 @@ import (
 // mayAssert has the files that may assert to an interface of ours, by the reason.
 var mayAssert = map[string]paths{
 	"only some kinds of event have a digest in their subject": "events/payload.go events/table.go",
-	"the value is of any type":                                "cmd/node/cli/model_json.go graph/mcpapi/mcpapi.go",
 	"net.Conn is not ours to extend":                          "graph/caller_left.go internal/lib/egress/route.go",
 }
 
