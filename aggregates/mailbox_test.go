@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 )
 
 // TestRegisterOnce proves R2 and U1: a mailbox is registered by one event,
@@ -52,7 +53,7 @@ func TestApplyOnce(t *testing.T) {
 		}
 		var want []events.Event
 		if step.revision != 0 {
-			want = []events.Event{events.CompanyApplied{Name: "Acme", Digest: step.digest, Revision: step.revision}}
+			want = []events.Event{events.CompanyApplied{Name: "Acme", Digest: step.digest, Revision: step.revision, Level: level.Floor}}
 		}
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("step %d: got %+v, want %+v", i, got, want)

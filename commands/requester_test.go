@@ -96,17 +96,6 @@ func TestAnUnreadableKeyStopsOnlyTheMailOfUsers(t *testing.T) {
 	})
 }
 
-func TestAClaimWaitsUntilTheLevelIsKnown(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a, claims := boot(t, seattest.New(t, ttl), "a"), events.Message{Header: events.Header{}}
-		requester.Write(claims.Header, signedIn)
-		a.conn.Faults.CutOff(true)
-		if got, _, err := a.Requester(t.Context(), claims, events.Mail{}); err == nil {
-			t.Errorf("got %+v", got)
-		}
-	})
-}
-
 func TestARemovedSeatsAnswerHasOnlyAProvedUser(t *testing.T) {
 	for key, want := range map[string]events.Requester{"k": signedIn, "other": requester.Unverified(signedIn)} {
 		synctest.Test(t, func(t *testing.T) {

@@ -18,7 +18,7 @@ cache=${CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/tenure}
 timeout=${TEST_TIMEOUT:-30m}
 
 # Packages whose tests wait the longest. They start first, and the others compute meanwhile.
-longest=(./test/e2e ./internal/broker ./internal/node ./test/sim ./internal/turn ./internal/job/jobhost ./internal/fleet/seat ./internal/fleet/duty)
+longest=(./test/e2e ./internal/broker ./internal/broker/server ./internal/node ./test/sim ./internal/turn ./internal/job/jobhost ./internal/fleet/seat ./internal/fleet/duty)
 
 # args has the words of ARGS. Quotes keep words together, as in the shell, but nothing is expanded.
 args=()

@@ -49,7 +49,7 @@ func (h *hosted) upgradeFleet(t *testing.T) error {
 // claimAsOlder claims a lease in the name of a process of an older build, which does nothing else.
 func claimAsOlder(t *testing.T, f *seattest.Fleet, l events.Lease, facts *events.NodeFacts) (*commands.Shell, commands.Tenure) {
 	t.Helper()
-	shell := fleettest.Outsider(leveltest.Older(f.Conn))
+	shell := fleettest.Outsider(leveltest.Unleveled(f.Conn))
 	held, err := shell.Claim(t.Context(), l, commands.Claim{TTL: f.TTL, Protocol: seat.Protocol, Node: facts}, func(uint64) (time.Duration, bool) { return 0, false })
 	if err != nil {
 		t.Fatal(err)

@@ -142,6 +142,7 @@ func TestRetirementLogsUnansweredQuestions(t *testing.T) {
 			t.Fatal(err)
 		}
 		fleettest.Eventually(t, 30*time.Second, "the removed seat is released", func() bool { return len(h.Host().Held()) == 1 })
+		synctest.Wait() // the release is written after the seat has left that list
 		w, err := events.EncodeMail(h.Store.Subjects(), events.Mail{
 			Handle: gone, Mailbox: events.Inbox, ID: "q", Type: events.A2ARequest, Source: asker, Time: time.Now(), Data: []byte(`{"question":"How many?"}`),
 		}, "q")

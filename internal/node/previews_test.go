@@ -383,17 +383,3 @@ func TestRecordsAreReadWithoutAHolder(t *testing.T) {
 		d.api("POST /graphql", `{"query":"{attempts(handle: \"suport\") {edges {cursor}}}"}`, `200 .*did you mean support`, "Content-Type", "application/json")
 	})
 }
-
-func TestBelowLevelThreeTurnsAreWatchedAndNotRecorded(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		f := twoSeatFleet(t)
-		d := &frontDesk{t: t, node: boot(t, f, "a", nil, func(g *node.Given) { g.Runner = func(company.Role) runner.Runner { return narrator{} } })}
-		f.Until(func() bool { return d.node.held() > 0 })
-		if got := d.node.stream(t, "POST /seats/"+d.node.Host().Held()[0]+"/mail?stream=true", "m", `"Hello"`).story(); got != "[accepted]Hello[completion]" {
-			t.Errorf("got %s", got)
-		}
-		d.graphql(`{turns {edges {node {steps {kind}}}}}`, `"steps":null`)
-		d.api("POST /graphql", `{"query":"{attempts {edges {cursor}}}"}`, `200 .*tenure fleet upgrade`, "Content-Type", "application/json")
-	})
-}

@@ -48,7 +48,7 @@ func (g *gate) begin(ctx context.Context, a *attempt) (context.Context, *flight)
 	t := a.turn
 	ctx, end := context.WithCancelCause(ctx)
 	f := &flight{mail: t.mail(), chains: t.chains(), conversation: t.Conversation(), began: t.Began, end: end, done: make(chan struct{})}
-	f.program = clip(a.agent.Runner.Traits().Name, runner.MaxWhy)
+	f.program = runner.Clip(a.agent.Runner.Traits().Name, runner.MaxWhy)
 	f.move.possible = a.continues()
 	f.opening.Store(a.due != nil)
 	t.flight, f.reflects = f, t.Events[0].Type == events.ReflectionDue

@@ -20,7 +20,7 @@ type KeptPrograms interface {
 	Close(ctx context.Context)
 }
 
-// Applied implements component.Updater.
+// Applied is told that the node has a new revision of the company. It does not block.
 func (x *Inboxes) Applied() { x.Programs.RetireOutdated() }
 
 // noPrograms stands in until Inboxes.Programs is set.

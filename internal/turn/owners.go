@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/mailid"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/mail/idowner"
 )
 
@@ -53,7 +54,7 @@ func (w *Worker) parkOtherType(ctx context.Context, in *mailbox, b batch, t trig
 		return v
 	}
 
-	return w.park(ctx, in, b.message(t.seq), t.mail, fmt.Sprintf("mail of type %q runs no turn", clip(t.mail.Type, maxTool)))
+	return w.park(ctx, in, b.message(t.seq), t.mail, fmt.Sprintf("mail of type %q runs no turn", runner.Clip(t.mail.Type, maxMailType)))
 }
 
 // parkForeign parks triggers that have another's id. It returns proceed if they are not all of the batch's total.

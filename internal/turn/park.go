@@ -11,7 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
-	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
 // maxParkedHeader is how many bytes the headers of parked mail may take, as they
@@ -99,7 +98,7 @@ func (w *Worker) setAside(ctx context.Context, m *commands.Mailbox, msg events.M
 	before, _ := aggregates.OpenMail(m.Cursor().Open, msg.Seq)
 	p := events.MailParked{
 		Handle: m.Tenure.Lease.ID, Mailbox: m.Box, EventID: mail.ID, MailSeq: msg.Seq, Mail: m.Cursor().Mail,
-		Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Attempts: before.Attempts, Reason: clip(reason, runner.MaxWhy),
+		Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Attempts: before.Attempts, Reason: runner.Clip(reason, runner.MaxWhy),
 		Header: msg.Header, Data: msg.Data, Bytes: len(msg.Data), History: history(m.Cursor().CursorSnapshot, before),
 		Clipped: msg.Subject == "", // the event log has lost it
 	}
@@ -142,14 +141,11 @@ func fit(p *events.MailParked) {
 	kept := events.Header{}
 	for _, key := range []string{events.HeaderID, events.HeaderType, events.HeaderSource, events.HeaderTime, events.HeaderConversation} {
 		if value := p.Header.Get(key); value != "" {
-			kept.Set(key, clip(value, runner.MaxExcerpt))
+			kept.Set(key, runner.Clip(value, runner.MaxExcerpt))
 		}
 	}
 	p.Header, p.Clipped = kept, true
 }
 
-// maxTool is how much of a name from outside, such as a mail's type, is shown, in bytes.
-const maxTool = 128
-
-// clip keeps at most limit bytes of s, and marks a cut.
-func clip(s string, limit int) string { return shorten.Bytes(s, limit, shorten.Ellipsis) }
+// maxMailType is how much of a mail's type is shown, in bytes.
+const maxMailType = 128

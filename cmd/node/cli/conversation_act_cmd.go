@@ -98,8 +98,7 @@ func (c *cli) conversationTakeCommand() *cobra.Command {
 		Long: `Stops the agent in one conversation, and keeps the customer's mail for a person. The seat's
 other conversations go on. The command lists what the agent had begun and may still finish,
 such as a call. If the conversation was escalated and nobody replies, it still returns to
-the agent after escalate_within. The command needs a token with the role operate, and
-feature level 4.`,
+the agent after escalate_within. The command needs a token with the role operate.`,
 		Example: "  tenure conversation take support order-17\n  tenure conversation take support order-17 --for ada",
 	}
 	s := newStepIn(cmd, "takeConversation")

@@ -36,7 +36,7 @@ func (c *cli) conversationFlagCommand() *cobra.Command {
 		Short: "flag an agent's reply with a note",
 		Long: `Puts a note on the agent's reply to MAIL, or replaces the note that it has. "tenure conversation show"
 names the mail of each reply. The note is kept for 30 days. The agent does not see it, but
-"tenure sender export" includes it. It needs a token with the role operate, and feature level 4.`,
+"tenure sender export" includes it. It needs a token with the role operate.`,
 		Example: "  tenure conversation flag support m-17 --note 'It promised a refund.'",
 		Args:    seatAndReply,
 	}

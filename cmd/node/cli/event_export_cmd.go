@@ -26,10 +26,9 @@ func (c *cli) eventExportCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export",
 		Short: "write the whole history to a file that anyone can check",
-		Long: `Writes the history of FLEET, CURSOR, WORK, DEAD and MEMORIES, and from feature level 2
-that of USAGE and ESTATE, and from level 3 that of TURNS, as JSON lines: a header, then
-every event by stream and sequence, each line with a running hash over all before it.
-The command checks what arrives against the header and the hashes.
+		Long: `Writes the history of FLEET, CURSOR, WORK, DEAD, MEMORIES, USAGE, ESTATE and TURNS
+as JSON lines: a header, then every event by stream and sequence, each line with a running
+hash over all before it. The command checks what arrives against the header and the hashes.
 
 --file is replaced only when the export is complete, so it never holds a part of one. Only
 its owner can read the file, because it has the content of mail and what seats know. An

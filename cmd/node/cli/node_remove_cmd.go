@@ -35,7 +35,7 @@ stderr. Only the id is refused, so the machine can join under another id until y
 the cluster's secret.
 
 Refusals: UNKNOWN_NODE, HOSTS_REPLICA (run "tenure server remove" or "tenure server resize"
-first), OWN_NODE (ask another node), NEEDS_UPGRADE.`,
+first), OWN_NODE (ask another node).`,
 		Example: "  tenure node remove node-4 --dry-run\n  tenure node remove node-4 --reason decommissioned",
 		Args:    oneArg("node id"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.removeNode(cmd, &a, args[0]) },

@@ -23,8 +23,8 @@ slack:U0456 or web:support:user:42. An e-mail address needs no prefix, and may b
 		Use:   "block ID",
 		Short: "drop a sender's mail at all seats",
 		Long: `Drops the sender's mail before it is stored, counted or answered, and also the mail that waits
-already. A turn that runs goes on, and so do her jobs. It needs a token with the role operate,
-and feature level 4. The event log names her only by a keyed digest.`,
+already. A turn that runs goes on, and so do her jobs. It needs a token with the role operate.
+The event log names her only by a keyed digest.`,
 		Example: "  tenure sender block email:spam@example.net",
 		Args:    oneArg("id"),
 		RunE:    c.askSenderBlock("mutation", "blockSender"),

@@ -37,7 +37,7 @@ The command changes one stream after the other while the seats work, and ends wh
 are current. If it is interrupted, run it again. It needs a token with the role admin.
 
 Refusals: TOO_FEW_SERVERS (start more), SERVER_ONLINE (stop those that leave), NO_QUORUM,
-NEEDS_UPGRADE, NOT_EMBEDDED (ask a node that hosts a server).`,
+NOT_EMBEDDED (ask a node that hosts a server).`,
 		Example: "  tenure server resize 5\n  tenure server resize 3 --dry-run",
 		Args:    oneArg("number of servers"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -37,7 +37,7 @@ type Calls interface {
 	ExpectModel()
 }
 
-// object returns the arguments of a call as a JSON object, which tools and endpoints need. For null it returns an empty
+// ArgsObject returns the arguments of a call as a JSON object, which tools and endpoints need. For null it returns an empty
 // one. For anything else that is not an object it does so too, and reports false.
 func ArgsObject(args json.RawMessage) (_ json.RawMessage, is bool) {
 	var o map[string]json.RawMessage

@@ -36,7 +36,7 @@ func (r recipients) seenBy(mailbox string) recipients {
 	return r
 }
 
-// Overhears implements channel.Overhearer. A mailbox also gets messages that were written to others.
+// Overhears implements channel.Channel. A mailbox also gets messages that were written to others.
 func (*Mailer) Overhears(to string) bool {
 	_, isReply := parseRoute(to)
 	return isReply

@@ -89,7 +89,7 @@ func (rs *Readers) Up(ctx context.Context, held component.Held) error {
 	return nil
 }
 
-// Applied implements component.Updater.
+// Applied is told that the node has a new revision of the company. It does not block.
 func (rs *Readers) Applied() {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()

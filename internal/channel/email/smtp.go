@@ -27,6 +27,7 @@ const (
 
 // Mailer is the channel of addresses that begin with mailto:.
 type Mailer struct {
+	channel.Defaults
 	Access
 	Company func() company.Company
 	Filer   *Filer // of the accounts with a sent folder

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
@@ -39,17 +38,5 @@ func TestANameThatClaudeRefusesIsOnlyWarnedOf(t *testing.T) {
 	_, err := company.Parse("f", doc)
 	if got := fmt.Sprint(company.Warnings("f", doc)); err != nil || !strings.Contains(got, "Claude cannot use") {
 		t.Errorf("got %v, and the warnings %s", err, got)
-	}
-}
-
-func TestNamesStylesAndParamsNeedLevelFive(t *testing.T) {
-	for _, server := range []string{
-		withKeys("names: {a: c}"), withKeys("style: {a: json}"), withKeys("content_type: multipart/form-data"),
-		apiAt + `oauth: {token_url: "https://a", client_id: a, client_secret: "${secret:a}", params: {resource: ""}}`,
-	} {
-		doc := withAPI(server, "secrets: {a: a}")
-		if company.CheckLevel(doc, level.Four) == nil || company.CheckLevel(doc, level.Five) != nil {
-			t.Errorf("%s does not need exactly level 5", server)
-		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
@@ -27,11 +26,6 @@ func TestCallsAtOnce(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s%s: got %d, want %d", c.server, c.role, got, c.want)
-		}
-	}
-	for calls, older := range map[int]bool{8: true, 9: false} {
-		if err := company.CheckLevel(document(fmt.Sprint(url, ", calls: ", calls), ""), level.Two); (err == nil) != older {
-			t.Errorf("calls: %d at level 2: %v", calls, err)
 		}
 	}
 }

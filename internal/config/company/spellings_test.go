@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
@@ -30,7 +29,6 @@ const (
 	mailbox = "email_account: {address: a@a.example, imap: 'imaps://a', smtp: 'smtps://a', "
 )
 
-// Nodes at level 3 refuse the newer spelling, so the fleet's level must keep it from them.
 func TestOneWayToSpellValues(t *testing.T) {
 	for _, c := range []struct{ doc, newer, older string }{
 		{seatWith("runner: {model: {prompt: p, history: %s}}"), "32k", "32000"},
@@ -76,16 +74,6 @@ func TestOneWayToSpellValues(t *testing.T) {
 		want, wantErr := company.Parse("", older)
 		if err != nil || wantErr != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s\ngot  %+v, %v\nwant %+v, %v", newer, got, err, want, wantErr)
-		}
-		advice := c.older + " works now"
-		if strings.Contains(c.newer, "secret:") {
-			advice = "the name alone works now"
-		}
-		if err := company.CheckLevel(newer, level.Three); err == nil || !strings.Contains(err.Error(), advice) {
-			t.Errorf("%s\nat level 3: got %v, want %q", newer, err, advice)
-		}
-		if four, three := company.CheckLevel(newer, level.Four), company.CheckLevel(older, level.Three); four != nil || three != nil {
-			t.Errorf("%s\ngot %v at level 4, and %v for the older spelling", newer, four, three)
 		}
 	}
 }

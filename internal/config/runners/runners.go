@@ -1,7 +1,7 @@
 // Package runners describes each kind of runner once. Other code asks for a trait, never for a kind.
 //
-// It has only the table. The interface Runner and the built-in runners are in package turn, and internal/node/runners.go
-// constructs them.
+// It has only the table. The interface Runner and the built-in runners are in and below internal/agent/runner, and
+// internal/node/runners.go constructs them.
 package runners
 
 import (

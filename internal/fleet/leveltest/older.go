@@ -19,15 +19,21 @@ const OlderLevel = level.Floor - 1
 // Older returns a connection over which a node of this build passes for one of OlderLevel. Its claims and reports are stored with
 // that level, and it reads that level as its own. It cannot read a revision of a higher level. The fleet must have a company
 // already. The tests in test/upgrade check the same against the real releases.
-func Older(store broker.Store) broker.Store { return olderStore{store} }
+func Older(store broker.Store) broker.Store { return olderStore{store, olderLevel} }
 
-type olderStore struct{ broker.Store }
+// Unleveled is Older for a build that stores no level at all. It is only for writing claims.
+func Unleveled(store broker.Store) broker.Store { return olderStore{store, nil} }
+
+type olderStore struct {
+	broker.Store
+	stored []byte // in place of ownLevel
+}
 
 func (s olderStore) Stream(st events.Stream) broker.Stream {
 	if st != events.StreamFleet {
 		return s.Store.Stream(st)
 	}
-	return olderStream{s.Store.Stream(st)}
+	return olderStream{s.Store.Stream(st), s.stored}
 }
 
 var (
@@ -35,17 +41,20 @@ var (
 	olderLevel = fmt.Appendf(nil, `,"level":%d`, OlderLevel)
 )
 
-type olderStream struct{ broker.Stream }
+type olderStream struct {
+	broker.Stream
+	stored []byte
+}
 
 func (s olderStream) Append(ctx context.Context, w events.Write) (uint64, error) {
-	w.Data = bytes.ReplaceAll(w.Data, ownLevel, olderLevel)
+	w.Data = bytes.ReplaceAll(w.Data, ownLevel, s.stored)
 	return s.Stream.Append(ctx, w)
 }
 
 func (s olderStream) AppendBatch(ctx context.Context, ws []events.Write) (uint64, error) {
 	ws = slices.Clone(ws)
 	for i := range ws {
-		ws[i].Data = bytes.ReplaceAll(ws[i].Data, ownLevel, olderLevel)
+		ws[i].Data = bytes.ReplaceAll(ws[i].Data, ownLevel, s.stored)
 	}
 	return s.Stream.AppendBatch(ctx, ws)
 }

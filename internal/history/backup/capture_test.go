@@ -13,7 +13,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/history/backup"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
@@ -169,7 +171,8 @@ func TestPauseIsBoundedAndSparesLeasesAndMail(t *testing.T) {
 func TestOnlyADeliveredBackupIsRecorded(t *testing.T) {
 	bubble(t, func(f *fleet) {
 		ctx := f.t.Context()
-		f.backup() // at level 1
+		leveltest.Found(f.t, f.Conn, level.Base)
+		f.backup() // that level has no record of a backup
 		f.start("a", twoSeats)
 		small := source(f.Conn)
 		small.Room = 1000

@@ -250,7 +250,7 @@ func TestBadFilesAreRefused(t *testing.T) {
 	refused("another TTL", bytes.Replace(text, []byte(":15000"), []byte(":1"), 1), "altered")
 	refused("newer format", bytes.Replace(text, []byte(`version":1`), []byte(`version":2`), 1), "newer")
 	refused("newer level", withHeader(text, func(h *audit.ExportHeader) { h.Backup.Level = level.Max + 1 }), "newer")
-	refused("too few streams", withHeader(text, func(h *audit.ExportHeader) { h.Backup.Level = level.Max }), "streams")
+	refused("the streams of another level", withHeader(text, func(h *audit.ExportHeader) { h.Backup.Level = level.Base }), "streams")
 	refused("an export", withHeader(text, func(h *audit.ExportHeader) { h.Backup = nil }), "an export")
 }
 

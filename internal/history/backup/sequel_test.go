@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
+	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/history/archive"
 	"github.com/seat-tenure/tenure/internal/history/archive/archiver"
@@ -184,6 +186,7 @@ func TestErasedWebChatIsNotRestored(t *testing.T) {
 // An erasure under another key would be reported as complete, and have erased nobody.
 func TestErasuresAreNotRepeatedWithoutTheirKey(t *testing.T) {
 	bubble(t, func(f *fleet) {
+		leveltest.Found(f.t, f.Conn, level.Two)
 		file := f.backup() // below the feature level that has a key
 		f.start("a", withArchive)
 		f.stop()

@@ -51,7 +51,7 @@ func (f *Failures) list(ctx context.Context, r *Reader) ([]string, error) {
 	return slices.AppendSeq(seats, maps.Keys(f.seats)), nil
 }
 
-// readUpTo reads the inboxes' cursors that are new up to that position. A replica *Reader, which may lack
+// readUpTo reads the inboxes' cursors that are new up to that position. A replica answers, which may lack
 // the newest ones, so the leader says which is the last to wait for.
 func (f *Failures) readUpTo(ctx context.Context, r *Reader, position uint64) error {
 	cursors := r.Bulk().Stream(events.StreamCursor)

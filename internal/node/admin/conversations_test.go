@@ -48,16 +48,6 @@ func TestAnInterventionReachesTheHolderInTheCallersName(t *testing.T) {
 	}
 }
 
-func TestAnInterventionNeedsItsFeatureLevel(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		o := holderOfDev(t, false)
-		o.Jobs = &waitingApproval{}
-		done, err := o.Operate(t.Context(), operation.Act{Actor: "ann"}, operation.Intervene{Handle: "dev"})
-		if !strings.Contains(fmt.Sprint(err), "stepping into a conversation") || done.Would != "" {
-			t.Errorf("got %+v, %v", done, err)
-		}
-	})
-}
 
 func TestACommandWithoutAnInterventionIsRefused(t *testing.T) {
 	o := admin.Operator{Deps: admin.Deps{Jobs: &intervened{}}}

@@ -72,7 +72,7 @@ func (c *Checker) Up(ctx context.Context, held component.Held) error {
 // Down implements component.Part.
 func (*Checker) Down(context.Context, string, component.Mode) error { return nil }
 
-// Applied implements component.Updater. It has Run check the seats of a new revision.
+// Applied has Run check the seats of a new revision.
 func (c *Checker) Applied() {
 	select {
 	case c.revised <- struct{}{}:

@@ -1,5 +1,5 @@
 // Package service has a node's WebSocket connections to the agents that teams deploy themselves. It carries lines, and
-// leaves their meaning to package turn. See ADR 0129.
+// leaves their meaning to package program. See ADR 0129.
 package service
 
 import (

@@ -11,7 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/history/erase/blocklist"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -25,9 +24,6 @@ func TestTheEventLogAnswersForABrokenView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, ctx := seattest.New(t, 15*time.Second), t.Context()
 		l := &blocklist.List{Shell: f.Op, Views: brokenViews{}, Key: &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: f.Conn, Name: "erasure-key"}}}
-		if _, err := l.Digest(ctx, "a"); !errcode.Is(err, errcode.NeedsUpgrade) {
-			t.Errorf("before the upgrade: got %v, want a refusal", err)
-		}
 		leveltest.Raise(t, f.Conn)
 		digest, err := l.Digest(ctx, "Spam@Müller.example")
 		if err != nil {
