@@ -243,9 +243,6 @@ func (r *resolver) rehearse(ctx context.Context, handle, id string, w rehearsal.
 		return nil, err
 	}
 
-	if report.After != nil && report.User != w.User {
-		report.Approximate = append(report.Approximate, "the seat's holder is of an earlier release, and has answered a visitor instead of the user")
-	}
 
 	return &model.Rehearsal{
 		State: model.RehearsalState(report.State), Why: text(report.Why), Message: text(report.Message),

@@ -128,7 +128,7 @@ const maxFoundMail = 100
 // may be added, but never changed.
 type PauseFound struct {
 	State     FoundState    `json:"state"`           // of several turns, that of the one that is least over
-	Turns     int           `json:"turns,omitempty"` // how many it found; older builds leave it out
+	Turns     int           `json:"turns,omitempty"` // how many it found
 	Mail      []string      `json:"mail,omitempty"`
 	Program   string        `json:"program,omitempty"`
 	Processes *int          `json:"processes,omitempty"` // nil: not known

@@ -21,7 +21,7 @@ func (o *Operator) delayMethod() peer.Method[askDelay, preview.Delay] {
 	return peer.Method[askDelay, preview.Delay]{Name: "mail-delay", Bus: o.Bus, Self: o.Self, Handle: o.tellDelay}
 }
 
-// MailDelay asks a seat's holder what keeps a conversation from its turn. A node of an older release refuses.
+// MailDelay asks a seat's holder what keeps a conversation from its turn.
 func (o *Operator) MailDelay(ctx context.Context, node, handle, conversation string, seq uint64) (preview.Delay, error) {
 	return o.delayMethod().Call(ctx, node, askDelay{handle, conversation, seq})
 }
