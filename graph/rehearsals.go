@@ -243,7 +243,6 @@ func (r *resolver) rehearse(ctx context.Context, handle, id string, w rehearsal.
 		return nil, err
 	}
 
-
 	return &model.Rehearsal{
 		State: model.RehearsalState(report.State), Why: text(report.Why), Message: text(report.Message),
 		Before: rehearsedRun(report.Before), After: rehearsedRun(report.After), SameCalls: report.SameCalls, Approximate: orEmpty(report.Approximate),

@@ -10257,7 +10257,7 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): ConversationStatusConnection!
-  "As findConversations, for those whose callFailed is true. REFUSED below feature level 3."
+  "As findConversations, for those whose callFailed is true."
   conversationsWithFailedCalls(
     "Only those of this seat."
     handle: ID
@@ -10272,7 +10272,7 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): ConversationStatusConnection!
-  "The newest 10 calls of a conversation that make its callFailed true, newest first. REFUSED below feature level 3."
+  "The newest 10 calls of a conversation that make its callFailed true, newest first."
   failedCalls(
     "Handle of the seat."
     handle: ID!
@@ -10326,7 +10326,7 @@ type Query {
     "Without a key, the id of mail that has no conversation."
     eventId: ID
   ): ConversationStatus
-  "Recorded attempts at turns, also those that failed or still run; the one that was last heard of first. They are kept for retention.turns, and need no holder. REFUSED below feature level 3."
+  "Recorded attempts at turns, also those that failed or still run; the one that was last heard of first. They are kept for retention.turns, and need no holder."
   attempts(
     "Only the attempts of this seat."
     handle: ID
@@ -10356,7 +10356,7 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): AttemptConnection!
-  "The record of each attempt at some mail, oldest first; empty if none is kept. It needs no holder. REFUSED below feature level 3."
+  "The record of each attempt at some mail, oldest first; empty if none is kept. It needs no holder."
   turnRecord(
     "The seat."
     handle: ID!
@@ -10589,7 +10589,7 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): CallConnection!
-  "The calls of a seat's tools that the record of turns stored in a period, newest first. A call is stored when it has ended, so one that still runs, or whose node died, is only in calls. They are kept for retention.turns, and need no holder. A page may be short or empty although the list goes on. REFUSED below feature level 3."
+  "The calls of a seat's tools that the record of turns stored in a period, newest first. A call is stored when it has ended, so one that still runs, or whose node died, is only in calls. They are kept for retention.turns, and need no holder. A page may be short or empty although the list goes on."
   callsBetween(
     "From this time on; no limit when left out."
     since: Time
@@ -10865,7 +10865,7 @@ type Event {
 
 "Whether a sender's mail is dropped. It names the sender only by a keyed digest."
 type SenderBlock {
-  "A keyed digest of the sender. Empty below feature level 4, where nobody is blocked."
+  "A keyed digest of the sender."
   digest: String!
   "Her mail is dropped."
   blocked: Boolean!
@@ -11133,7 +11133,7 @@ type Mutation {
     "The reason, which the holder logs: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
-  "Gives a conversation to a person. The agent then begins no call or post there but a call that a person approves, its running turn is stopped, and mail is kept for the person. Accepted.underWay says what it had begun. Repeating it changes nothing. Refused with UNKNOWN_CONVERSATION, NO_HOLDER, HOLDER_UNAVAILABLE, WRONG_STATE or NEEDS_UPGRADE."
+  "Gives a conversation to a person. The agent then begins no call or post there but a call that a person approves, its running turn is stopped, and mail is kept for the person. Accepted.underWay says what it had begun. Repeating it changes nothing. Refused with UNKNOWN_CONVERSATION, NO_HOLDER, HOLDER_UNAVAILABLE or WRONG_STATE."
   takeConversation(
     "Handle of the seat."
     handle: ID!
@@ -11177,7 +11177,7 @@ type Mutation {
     "The reason, which the node logs: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
-  "Refuses a node's id from now on. If the node runs, it hands over its seats and ends. Its machine keeps its credentials. Repeating it changes nothing. Refused with UNKNOWN_NODE, HOSTS_REPLICA, OWN_NODE or NEEDS_UPGRADE."
+  "Refuses a node's id from now on. If the node runs, it hands over its seats and ends. Its machine keeps its credentials. Repeating it changes nothing. Refused with UNKNOWN_NODE, HOSTS_REPLICA or OWN_NODE."
   removeNode(
     "Stable id of the node."
     id: ID!
@@ -11186,7 +11186,7 @@ type Mutation {
     "The reason, which the event log keeps: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
-  "Takes the next step towards an embedded cluster of 3 or 5 servers. Repeat it until Accepted.resize is done. Exactly so many servers must be online, and the others lose their vote. Refused with TOO_FEW_SERVERS, SERVER_ONLINE, NO_QUORUM, NEEDS_UPGRADE or NOT_EMBEDDED."
+  "Takes the next step towards an embedded cluster of 3 or 5 servers. Repeat it until Accepted.resize is done. Exactly so many servers must be online, and the others lose their vote. Refused with TOO_FEW_SERVERS, SERVER_ONLINE, NO_QUORUM or NOT_EMBEDDED."
   resizeLog(
     "3 or 5."
     servers: Int!
@@ -11280,7 +11280,7 @@ type Mutation {
     "Any name for this rehearsal, of 1 to 256 bytes."
     id: ID!
   ): Rehearsal!
-  "Flags an agent's reply with a note, or replaces the note that it has. It needs feature level 4."
+  "Flags an agent's reply with a note, or replaces the note that it has."
   flagReply(
     "Handle of the seat."
     handle: ID!
@@ -11376,7 +11376,7 @@ type Mutation {
     "The reason, which the log keeps for good: 1 to 500 bytes without line breaks. It must not name the customer."
     reason: String!
   ): Erasure!
-  "Has a sender's mail dropped at all seats, also what waits already. It needs feature level 4, and is safe to repeat. At most 5000 senders can be blocked."
+  "Has a sender's mail dropped at all seats, also what waits already. It is safe to repeat. At most 5000 senders can be blocked."
   blockSender(
     "The sender as mail names her, such as email:ada@example.org, or the digest of a block."
     id: String!
@@ -11421,7 +11421,7 @@ type Mutation {
     "Say what would be done, and change nothing."
     dryRun: Boolean = false
   ): OperationResult!
-  "As approveJob, with some arguments changed. If the rules deny the changed call, or it changes a bound argument, it is refused with DENIED, and the job still waits. It needs feature level 4."
+  "As approveJob, with some arguments changed. If the rules deny the changed call, or it changes a bound argument, it is refused with DENIED, and the job still waits."
   approveChangedJob(
     "Id of the job."
     id: ID!
@@ -11554,7 +11554,7 @@ type Mutation {
     "Idempotency key: repeating the mutation with the same key changes nothing."
     op: String
   ): Page
-  "Creates or replaces a page for ` + "`" + `tenure page sync` + "`" + `, and records the document that it comes from. It needs feature level 4."
+  "Creates or replaces a page for ` + "`" + `tenure page sync` + "`" + `, and records the document that it comes from."
   syncPage(
     "Its path, such as help/returns.md."
     path: String!

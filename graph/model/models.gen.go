@@ -1928,7 +1928,7 @@ type SendResult struct {
 
 // Whether a sender's mail is dropped. It names the sender only by a keyed digest.
 type SenderBlock struct {
-	// A keyed digest of the sender. Empty below feature level 4, where nobody is blocked.
+	// A keyed digest of the sender.
 	Digest string `json:"digest"`
 	// Her mail is dropped.
 	Blocked bool `json:"blocked"`

@@ -2,7 +2,6 @@ package admin_test
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -47,7 +46,6 @@ func TestAnInterventionReachesTheHolderInTheCallersName(t *testing.T) {
 		})
 	}
 }
-
 
 func TestACommandWithoutAnInterventionIsRefused(t *testing.T) {
 	o := admin.Operator{Deps: admin.Deps{Jobs: &intervened{}}}
