@@ -11,7 +11,8 @@ import (
 )
 
 // MaxOpenMail bounds how many messages of one mailbox may be seen and not
-// settled. At the bound reading stops, and the cursor tells why (design §6).
+// settled. At the bound reading stops, and the cursor tells why
+// (docs/design/turns.md).
 const MaxOpenMail = 1000
 
 // Cursor is one mailbox's cursor: the snapshot that its newest event carries.
@@ -145,7 +146,7 @@ func writer(cmd CursorCommand) (epoch uint64, owner events.Incarnation, ok bool)
 }
 
 // FencedError refuses a write to a cursor that another tenure has taken over:
-// the writer may start and settle nothing any more (D4, design §4).
+// the writer may start and settle nothing any more (D4, docs/design/leases.md).
 type FencedError struct {
 	Handle string
 	Epoch  uint64 // the writer's
@@ -161,7 +162,7 @@ func (e *FencedError) Error() string {
 func (*FencedError) Refusal() errcode.Code { return errcode.Held }
 
 // NoCursorError: a registered mailbox without a cursor. Its mail must not be
-// read, since what was settled is not known (design §2: an alarm).
+// read, since what was settled is not known (this raises an alarm).
 type NoCursorError struct {
 	Handle  string
 	Mailbox events.Mailbox

@@ -71,7 +71,7 @@ func TestSchedule17TakeoverFreesHoldsOfEndedRuns(t *testing.T) {
 
 // TestSeenOnTheWayStaysOpen proves that messages read on the way to a turn's own
 // are kept open without an attempt: the watermark never passes what was not
-// settled, whatever partition it belongs to (design §6).
+// settled, whatever partition it belongs to (docs/design/turns.md).
 func TestSeenOnTheWayStaysOpen(t *testing.T) {
 	m := newMailbox(t)
 	m.do(open(1, alpha))

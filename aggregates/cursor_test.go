@@ -176,7 +176,7 @@ func TestNakRepeated(t *testing.T) {
 }
 
 // TestAbsentCursorIsAnAlarm proves that mail is never read without a cursor:
-// what was settled is not known (design §2, Schedule10).
+// what was settled is not known (docs/design/event-log.md, Schedule10).
 func TestAbsentCursorIsAnAlarm(t *testing.T) {
 	for _, cmd := range []aggregates.CursorCommand{open(1, alpha), attempt(1, alpha, 1), ack(1, alpha, 1)} {
 		_, err := aggregates.DecideCursor("dev", events.Control, aggregates.Cursor{}, cmd)

@@ -112,7 +112,7 @@ func OpenMail(open []events.OpenMail, seq uint64) (m events.OpenMail, found bool
 }
 
 // Backoff is how long a message waits after that many attempts. The 25 of its budget take
-// six and a half hours, longer than providers are usually away (ADR 0033).
+// six and a half hours, longer than providers are usually away.
 func Backoff(attempts int) time.Duration {
 	return timing.Backoff(attempts-1, 500*time.Millisecond, 30*time.Minute)
 }

@@ -7,7 +7,7 @@
 // commands appends its events only if the state has not changed since; the broker checks that.
 //
 // Not guaranteed. Nothing here knows the time. "Unseen for" arrives inside a
-// command, measured by the log clock (design §3).
+// command, measured by the log clock (docs/design/leases.md).
 //
 // Concurrency. Everything is a value; slices of a state are never changed in
 // place.

@@ -22,7 +22,7 @@ const (
 )
 
 // Lease is one lease as the newest event of its family has it. It never mixes
-// that event with projected state (design §3), and needs no older one.
+// that event with projected state (docs/design/leases.md), and needs no older one.
 type Lease struct {
 	Last   uint64 // sequence of the family's newest event; 0: none
 	Epoch  uint64 // of the newest tenure; 0: none yet
@@ -253,7 +253,7 @@ func (c ClaimLease) provesDead(s Lease) bool {
 
 // decideClaim mints the next epoch, also for the same owner (L3): over a free
 // lease, over a lapsed one with the evidence for it (L6), or at boot over a
-// dead predecessor's (design §3).
+// dead predecessor's (docs/design/leases.md).
 func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 	claim := events.LeaseClaimed{
 		Lease: cmd.Lease, Epoch: max(s.Epoch+1, cmd.Floor), Owner: cmd.Owner, Preferred: cmd.Preferred,

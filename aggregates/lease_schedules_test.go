@@ -144,7 +144,7 @@ func TestCase10TheFleetsTTLDecides(t *testing.T) {
 	}
 }
 
-// TestNewestEventIsEnough proves the one read of design §3 for each kind of
+// TestNewestEventIsEnough proves that one read is enough for each kind of
 // fact: folding the family's newest event alone gives the state.
 func TestNewestEventIsEnough(t *testing.T) {
 	before := []events.Event{claimedLocal(6, beta, "d-9"), fenced(6, beta), claimedLocal(7, alpha, "d-1")}

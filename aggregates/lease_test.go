@@ -221,8 +221,8 @@ func TestRelease(t *testing.T) {
 	})
 }
 
-// TestFence proves an operator's fence (design §3): of the tenure in force, and
-// once, since a second would push out when a successor may claim.
+// TestFence proves an operator's fence (docs/design/leases.md): of the tenure
+// in force, and once, since a second would push out when a successor may claim.
 func TestFence(t *testing.T) {
 	tell(t, map[string]story{
 		"the tenure in force":   {given(claimed(1, alpha), renewed(1, alpha)), fence(1), fenced(1, alpha), none},
@@ -237,7 +237,7 @@ func TestFence(t *testing.T) {
 
 // TestClaimCarriesWhatReadersKeep proves that everything a claimant brings is in
 // its claim, and what a holder under local coordination brings in each of its
-// events: the family's newest alone must tell (design §3).
+// events: the family's newest alone must tell (docs/design/leases.md).
 func TestClaimCarriesWhatReadersKeep(t *testing.T) {
 	node := events.NodeLease("node-0")
 	facts := &events.NodeFacts{Roles: []string{"seats"}, Labels: map[string]string{"zone": "a"}}

@@ -54,7 +54,7 @@ func waited(c events.LeaseClaimed, reservedFor events.Incarnation, last uint64, 
 	return c
 }
 
-// TestReservation proves design §5: a release can name a successor, who alone
+// TestReservation proves that a release can name a successor, who alone
 // may claim until the reserved time has gone by behind the log's end; a claim
 // past it shows the evidence; the successor's may name its saga, which no other
 // claim can.

@@ -73,7 +73,7 @@ func TestStreamsAreIndependent(t *testing.T) {
 	}
 }
 
-// Design §2: an event that this build cannot decode stops the copy before it and
+// An event that this build cannot decode stops the copy before it and
 // takes it out of service; nothing is skipped, the alarm is raised again now and
 // then, and the copy serves once the event can be read.
 func TestUndecodableEventStops(t *testing.T) {
@@ -102,7 +102,7 @@ func TestUndecodableEventStops(t *testing.T) {
 	}
 }
 
-// Schedule16, and design §2 on identity: a stream that is not the one that was
+// Schedule16: a stream that is not the one that was
 // read is an alarm however it looks; the copy stops, keeps its rows, and serves
 // again when the right stream is back.
 func TestSchedule16SwappedStream(t *testing.T) {

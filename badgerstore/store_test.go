@@ -24,7 +24,7 @@ func TestRowsContract(t *testing.T) {
 	}
 }
 
-// Design §7: rows and checkpoint go on from where they stood; a reopened store
+// Rows and checkpoint go on from where they stood; a reopened store
 // equals a fresh one byte for byte, and what was applied before changes nothing.
 func TestReopenGoesOn(t *testing.T) {
 	dir := t.TempDir()

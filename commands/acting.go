@@ -12,8 +12,8 @@ type acting struct{ actor, reason string }
 
 // Acting makes what is written under the context it returns an act of that
 // operator: the envelopes of lease and handoff events carry the name and the
-// reason (design §2). It travels by the context since between the operator and
-// the write there is the host, which judges by neither.
+// reason (docs/design/event-log.md). It travels by the context since between
+// the operator and the write there is the host, which judges by neither.
 func Acting(ctx context.Context, actor, reason string) context.Context {
 	return context.WithValue(ctx, actingKey{}, acting{actor, reason})
 }

@@ -11,7 +11,7 @@ import (
 
 // TestActing proves that what is written on an operator's behalf names the
 // operator and the reason, a release and a node's report alike, and nothing else
-// does (design §2).
+// does (docs/design/event-log.md).
 func TestActing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)

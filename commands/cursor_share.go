@@ -14,7 +14,7 @@ import (
 )
 
 // sharing is the state of a mailbox whose cursor several goroutines change at once. The first of them writes, and
-// the changes that come meanwhile share the next write (ADR 0072). Mailbox.mu guards it.
+// the changes that come meanwhile share the next write (docs/design/turns.md). Mailbox.mu guards it.
 type sharing struct {
 	noted   []uint64        // read, and maybe not yet seen by the cursor; ascending
 	ahead   map[uint64]bool // settled here, and by the next write in the log

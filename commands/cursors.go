@@ -12,7 +12,7 @@ import (
 )
 
 // MailIdentity tells which life of MAIL this is, and whether a cursor still
-// belongs to it (design §2).
+// belongs to it (docs/design/event-log.md).
 type MailIdentity interface {
 	// Advance returns the identity for a reader that knew known, the zero value
 	// for none, and has now read up to upTo. It fails when MAIL was recreated.
@@ -53,9 +53,9 @@ const maxSupersedes = 3
 // Attempt records that a turn starts on these messages, before the handler
 // sees them. Only its success admits the turn: the record was acknowledged
 // first-hand, so no successor had taken the mailbox over. A record found any
-// other way is superseded by a new one (design §4). *aggregates.FencedError:
-// this node may start nothing on the seat. seen are messages that were read on the
-// way to those and stay open.
+// other way is superseded by a new one (docs/design/leases.md).
+// *aggregates.FencedError: this node may start nothing on the seat. seen are
+// messages that were read on the way to those and stay open.
 func (c *Cursors) Attempt(ctx context.Context, m *Mailbox, seqs []uint64, seen ...uint64) error {
 	if m.isShared() {
 		return c.share(ctx, m, &change{attempt: seqs}, seqs)

@@ -216,7 +216,8 @@ func TestSchedule6SlowAcquirer(t *testing.T) {
 }
 
 // TestTakeOverRacesWithTakeOver proves that of two takeovers in flight the
-// later epoch has the mailbox in the end, whichever came first (design §4).
+// later epoch has the mailbox in the end, whichever came first
+// (docs/design/leases.md).
 func TestTakeOverRacesWithTakeOver(t *testing.T) {
 	for _, late := range []string{"old", "new"} {
 		t.Run(late, func(t *testing.T) {
@@ -287,7 +288,7 @@ func TestAttemptAndSettle(t *testing.T) {
 
 // TestAttemptFoundByReadingIsSuperseded proves that an attempt record whose
 // answer was lost admits nothing: a new one is written over it and counts as the
-// one attempt that it is (design §4, D3).
+// one attempt that it is (docs/design/leases.md, D3).
 func TestAttemptFoundByReadingIsSuperseded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)

@@ -9,7 +9,7 @@
 // refusal. Refusals are the aggregates' typed errors.
 //
 // Not guaranteed. A success here admits no turn; Cursors.Attempt alone does,
-// and only by a first-hand acknowledgement (design §4).
+// and only by a first-hand acknowledgement (docs/design/leases.md).
 //
 // Concurrency. All methods may be called from any goroutine. One seat's
 // cursor and host writes must come one at a time: two in flight check the same

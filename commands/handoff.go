@@ -14,7 +14,7 @@ import (
 //
 // A step that also changes the lease is one atomic batch: the saga's event
 // under the literal check of its own subject, the lease's under the family's
-// (design §5). So release and abandonment exclude each other.
+// (docs/design/leases.md). So release and abandonment exclude each other.
 func (s *Shell) Handoff(ctx context.Context, handle string, command func(sagas.Handoff, aggregates.Lease) sagas.HandoffCommand) (sagas.Handoff, error) {
 	lease := events.SeatLease(handle)
 	var after sagas.Handoff

@@ -57,10 +57,10 @@ func (s *Shell) Lease(ctx context.Context, l events.Lease) (aggregates.Lease, er
 	return aggregates.EvolveLease(aggregates.Lease{}, r.Seq, r.Event), nil
 }
 
-// Claim asks for a new tenure of l in one write (design §3). Errors:
-// *aggregates.HeldError when another may still hold it, events.ErrUnknown when
-// the claim may be stored or not (the next sweep finds it in this incarnation's
-// name and gives it back), events.ErrUnavailable.
+// Claim asks for a new tenure of l in one write (docs/design/leases.md).
+// Errors: *aggregates.HeldError when another may still hold it,
+// events.ErrUnknown when the claim may be stored or not (the next sweep finds
+// it in this incarnation's name and gives it back), events.ErrUnavailable.
 func (s *Shell) Claim(ctx context.Context, l events.Lease, c Claim, unseen Unseen) (t Tenure, err error) {
 	err = tries(l, func() error {
 		a, err := s.ask(ctx, Claiming{l, c}, unseen)
@@ -277,7 +277,8 @@ func (s *Shell) renewal(t Tenure) (events.Write, error) {
 }
 
 // Established records that the seat admits turns (H2). It is refused, like any
-// write of a holder in FLEET, once another tenure was claimed (design §4).
+// write of a holder in FLEET, once another tenure was claimed
+// (docs/design/leases.md).
 func (s *Shell) Established(ctx context.Context, t Tenure) error {
 	return s.established(ctx, t, false)
 }

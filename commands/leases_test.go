@@ -283,7 +283,8 @@ func TestManyLostRenewalsOnASlowLog(t *testing.T) {
 }
 
 // TestReportsRestOnTheTenure proves that a holder's host events are refused once
-// another tenure was claimed, and pass while its own stands (design §4).
+// another tenure was claimed, and pass while its own stands
+// (docs/design/leases.md).
 func TestReportsRestOnTheTenure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)

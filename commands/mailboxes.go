@@ -11,8 +11,8 @@ import (
 
 // Register makes the seat's mailbox known: its cursors first, then the event
 // that says so, after which a missing cursor is an alarm and is never made anew
-// (design §2). Idempotent, so that any node may do it, at any boot (U1).
-// *aggregates.RetiringError: its retirement has begun to delete (R8).
+// (docs/design/event-log.md). Idempotent, so that any node may do it, at any boot
+// (U1). *aggregates.RetiringError: its retirement has begun to delete (R8).
 func (c *Cursors) Register(ctx context.Context, handle, agentID string) error {
 	return c.register(ctx, handle, agentID, true)
 }

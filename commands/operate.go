@@ -8,8 +8,8 @@ import (
 )
 
 // Fence ends the renewals of the seat's tenure at that epoch by an operator's
-// hand. A successor still waits out the proven time (design §3). It returns the
-// fence's position; refusals are *aggregates.EndedError and
+// hand. A successor still waits out the proven time (docs/design/leases.md). It
+// returns the fence's position; refusals are *aggregates.EndedError and
 // *aggregates.FencedTwiceError.
 func (s *Shell) Fence(ctx context.Context, l events.Lease, epoch uint64, reason, by string) (uint64, error) {
 	var seq uint64

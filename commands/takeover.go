@@ -15,11 +15,11 @@ import (
 const maxTakeOver = 100
 
 // TakeOver makes t the tenure that may read and settle the seat's mail, in one
-// atomic batch over its cursors (design §4). Errors: *aggregates.FencedError
-// when a later tenure has them, *aggregates.NoCursorError and what
-// MailIdentity.Check answers when the mail cannot be trusted: each refuses the
-// seat. All held mail is freed (Schedule17); the new holder holds it again if
-// the job still runs.
+// atomic batch over its cursors (docs/design/leases.md). Errors:
+// *aggregates.FencedError when a later tenure has them,
+// *aggregates.NoCursorError and what MailIdentity.Check answers when the mail
+// cannot be trusted: each refuses the seat. All held mail is freed
+// (Schedule17); the new holder holds it again if the job still runs.
 func (c *Cursors) TakeOver(ctx context.Context, t Tenure) (m Mailboxes, err error) {
 	err = tries(t.Lease, func() error {
 		o, err := c.open(ctx, t, &sameMail{mail: c.mail})

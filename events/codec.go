@@ -5,7 +5,8 @@ import (
 )
 
 // UnknownError says that this build cannot know what an event means: its name
-// is new, or its version is newer. A reader stops there (design §2).
+// is new, or its version is newer. A reader stops there
+// (docs/design/event-log.md).
 type UnknownError struct {
 	Stream  Stream
 	Seq     uint64

@@ -36,7 +36,7 @@ func stored(t testing.TB, e events.Event) events.Message {
 }
 
 // TestDecodeStopsAtWhatItCannotKnow proves that a new name or version is told
-// apart from damage, and that both name the place (design §2).
+// apart from damage, and that both name the place (docs/design/event-log.md).
 func TestDecodeStopsAtWhatItCannotKnow(t *testing.T) {
 	for _, change := range [][2]string{
 		{events.HeaderType, "seat-teleported"}, {events.HeaderVersion, "2"}, {events.HeaderVersion, "01"},
@@ -144,7 +144,7 @@ func TestEncodeRefusesWhatDecodeWould(t *testing.T) {
 	}
 }
 
-// TestLapsesAfter proves the bound of design §3: the larger of 250 ms and a
+// TestLapsesAfter proves the margin of a lapse: the larger of 250 ms and a
 // hundredth of the TTL.
 func TestLapsesAfter(t *testing.T) {
 	for _, c := range []struct{ ttl, want events.Millis }{{3000, 3250}, {15000, 15250}, {25000, 25250}, {45000, 45450}, {100000, 101000}} {

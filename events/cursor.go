@@ -20,7 +20,8 @@ func (i StreamIdentity) String() string {
 }
 
 // CursorSnapshot is everything that a cursor records about its mailbox. CURSOR keeps
-// one message per subject, so every cursor event carries the whole of it (design §6).
+// one message per subject, so every cursor event carries the whole of it
+// (docs/design/turns.md).
 //
 // Every message of the subject at or below Read was seen. Those that are not in Open are
 // settled. So the watermark, below which nothing is open, never passes an unseen message.
@@ -41,7 +42,7 @@ type CursorSnapshot struct {
 	Foreign []uint64 `json:"foreign,omitempty"`
 
 	// Unread has positions behind Read at which a holder knew of mail, ascending. There may be more mail. It is stored as
-	// CursorBody.UnreadGaps. It needs feature level 6, and so does Gone (ADR 0137).
+	// CursorBody.UnreadGaps. It needs feature level 6, and so does Gone.
 	Unread []uint64 `json:"-"`
 	// Gone is the first position of unsettled mail that the log has lost; 0 for none.
 	Gone uint64 `json:"gone,omitempty"`
@@ -110,7 +111,7 @@ type CursorEvent interface {
 type CursorCreated struct{ CursorBody }
 
 // CursorOpened: a tenure took the cursor over. Admission is fenced here: no
-// lower epoch writes to it again (design §4).
+// lower epoch writes to it again (docs/design/leases.md).
 type CursorOpened struct{ CursorBody }
 
 // CursorAttempted: a turn on the messages now Running may start, if the writer

@@ -11,7 +11,7 @@ import (
 const maxListed = 1000
 
 // OpenGroup is open mail in one state, as it is stored. A message takes about two bytes here, and up to fifty
-// in a list (ADR 0072).
+// in a list (docs/design/turns.md).
 type OpenGroup struct {
 	OpenMail          // the first message
 	Gaps     []uint64 `json:"gaps,omitempty"` // from each message's position to that of the next

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// HandoffStep says how far a handoff is (design §5).
+// HandoffStep says how far a handoff is (docs/design/leases.md).
 type HandoffStep string
 
 // The steps of a handoff. Each but StepClaimed and StepEstablished is an event

@@ -1,7 +1,7 @@
 package events
 
 // Header names of the envelope: CloudEvents 1.0 in binary mode plus ours
-// (design §2, ADR 0002). Payloads carry data only.
+// (docs/design/event-log.md). Payloads carry data only.
 const (
 	HeaderSpec        = "ce-specversion" // always "1.0"
 	HeaderID          = "ce-id"          // of the event, unique

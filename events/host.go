@@ -11,7 +11,7 @@ type SeatEstablished struct {
 	Epoch  uint64      `json:"epoch"`
 	Owner  Incarnation `json:"owner"`
 	// Asleep says that the seat has no work, and takes its cursors and memory over when it gets some. The tenure then
-	// records this event again, without Asleep. It needs feature level 6 (ADR 0147).
+	// records this event again, without Asleep. It needs feature level 6.
 	Asleep bool `json:"asleep,omitempty"`
 	Kept
 }
@@ -84,7 +84,8 @@ type MailboxRegistered struct {
 }
 
 // StreamMarked puts a random id at a position of a stream, so that a stream
-// recreated, restored or swapped underneath its readers is noticed (design §2).
+// recreated, restored or swapped underneath its readers is noticed
+// (docs/design/event-log.md).
 type StreamMarked struct {
 	Stream    Stream `json:"stream"`
 	Marker    string `json:"marker"`

@@ -42,9 +42,9 @@ type Silence struct {
 func (o Over) Proves(ttl Millis) bool { return o.Unseen >= MillisOf(LapsesAfter(ttl.Duration())) }
 
 // LapsesAfter is how old a lease's last event must be before another node may claim: the TTL
-// plus a margin for the difference between two clocks over one TTL (design §3). The margin
-// allows for a drift of one part in a hundred, far more than any quartz has. Its minimum covers
-// the steps in which clocks are read and slewed.
+// plus a margin for the difference between two clocks over one TTL (docs/design/leases.md). The
+// margin allows for a drift of one part in a hundred, far more than any quartz has. Its minimum
+// covers the steps in which clocks are read and slewed.
 func LapsesAfter(ttl time.Duration) time.Duration {
 	return ttl + max(250*time.Millisecond, ttl/100)
 }

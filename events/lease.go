@@ -123,7 +123,7 @@ type LeaseReleased struct {
 	// missing there. Without it a release says nothing of the node.
 	Unfit bool `json:"unfit,omitempty"`
 	// Successor is whom the seat is handed to: until the release is ReservedFor
-	// old, no other node may claim (design §5).
+	// old, no other node may claim (docs/design/leases.md).
 	Successor   Incarnation `json:"successor,omitempty"`
 	ReservedFor Millis      `json:"reserved_for_ms,omitempty"`
 	Saga        string      `json:"saga,omitempty"`
@@ -131,7 +131,7 @@ type LeaseReleased struct {
 }
 
 // LeaseFenced: an operator ended the renewals of a tenure. A successor still waits until the
-// lease has provably lapsed, unless the holder releases it first (design §3).
+// lease has provably lapsed, unless the holder releases it first (docs/design/leases.md).
 type LeaseFenced struct {
 	Lease  Lease       `json:"-"`
 	Epoch  uint64      `json:"epoch"`

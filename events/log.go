@@ -24,7 +24,7 @@ func (h Header) Set(key, value string) { h[key] = []string{value} }
 // subject prefix in capitals (CREWLET_FLEET); see Subjects.StreamName.
 type Stream string
 
-// The streams of a fleet (design §2).
+// The streams of a fleet (docs/design/event-log.md).
 const (
 	StreamFleet    Stream = "FLEET"
 	StreamMail     Stream = "MAIL"
@@ -72,7 +72,7 @@ type Write struct {
 // Check is a compare-and-set condition: the newest message under Subject must
 // have sequence Last, and 0 means that there is none.
 //
-// Only two forms are safe on a replicated stream (design §2): (a) a literal
+// Only two forms are safe on a replicated stream (docs/design/event-log.md): (a) a literal
 // subject, also one the message is not published to; (b) one wildcard string
 // that every writer of every subject it covers uses byte for byte. Form (b) is
 // made by Lease.Family alone.
@@ -85,7 +85,8 @@ type Check struct {
 type Receipt struct {
 	Seq uint64
 	// FirstHand: the broker acknowledged a send, however late. No other send was lost,
-	// and none can still store a second copy. Any other receipt admits nothing (design §2, §4).
+	// and none can still store a second copy. Any other receipt admits nothing
+	// (docs/design/event-log.md and leases.md).
 	FirstHand bool
 }
 
@@ -114,7 +115,7 @@ var (
 	// ErrUnavailable: the broker did not answer a read, or nothing was sent.
 	ErrUnavailable = errors.New("the broker did not answer")
 	// ErrSwapped: the stream was recreated, restored or swapped since a position in it
-	// was read (design §10, schedule 10).
+	// was read (schedule 10).
 	ErrSwapped = errors.New("the stream is not the one that was read before")
 )
 

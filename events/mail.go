@@ -72,7 +72,7 @@ const (
 	HeaderQuestions    = "questions"
 	// HeaderReplayOf is the position in DEAD that replayed mail comes from.
 	HeaderReplayOf = "replay-of"
-	// HeaderMsgID is the broker's dedupe id; on mail only (design §2).
+	// HeaderMsgID is the broker's dedupe id; on mail only (docs/design/event-log.md).
 	HeaderMsgID = "Nats-Msg-Id"
 )
 

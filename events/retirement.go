@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// RetirementStep says how far the retirement of a mailbox is (design §5).
+// RetirementStep says how far the retirement of a mailbox is
+// (docs/design/leases.md).
 type RetirementStep string
 
 // The steps of a retirement. Each is an event.

@@ -12,8 +12,8 @@ import (
 const maxToken = 63
 
 // ValidHandle says whether handle can name a seat: one subject token
-// [a-z0-9][a-z0-9_-]{0,62}, never mangled (design §2). Node ids, duty names
-// and the stream prefix follow the same rule.
+// [a-z0-9][a-z0-9_-]{0,62}, never mangled (docs/design/event-log.md). Node ids,
+// duty names and the stream prefix follow the same rule.
 func ValidHandle(handle string) error {
 	if validToken(handle) {
 		return nil
@@ -36,7 +36,8 @@ func validToken(s string) bool {
 // LeaseKind says what a lease is for.
 type LeaseKind string
 
-// The three kinds of lease; one aggregate serves them all (design §3).
+// The three kinds of lease; one aggregate serves them all
+// (docs/design/leases.md).
 const (
 	KindSeat   LeaseKind = "seat"   // a seat's tenure
 	KindNode   LeaseKind = "node"   // a node's presence (P1)
@@ -175,7 +176,7 @@ func (s Subjects) FamilyCheck(l Lease, last uint64) *Check {
 }
 
 // TenureCheck is the condition of a holder's other writes in FLEET: the tenure
-// it rests on is still the newest. Form (a), a literal subject (design §4).
+// it rests on is still the newest. Form (a), a literal subject (docs/design/leases.md).
 func (s Subjects) TenureCheck(l Lease, claimed uint64) *Check {
 	return &Check{Subject: s.Tenure(l), Last: claimed}
 }

@@ -98,7 +98,7 @@ func TestFamilyCoversItsLeaseAndNoOther(t *testing.T) {
 }
 
 // TestEdgesLeaveOutRenewals proves that readers of ownership follow every FLEET
-// subject but the renewals (design §7).
+// subject but the renewals (docs/design/event-log.md).
 func TestEdgesLeaveOutRenewals(t *testing.T) {
 	followed := func(subject string) bool {
 		for _, edge := range fleet.FleetEdges() {
@@ -152,7 +152,8 @@ func TestEventsDecodeUnderTheirSubjectOnly(t *testing.T) {
 }
 
 // TestDeadTellsLivesOfMailApart proves that parked mail of a recreated stream,
-// whose sequences start anew, gets a record of its own (design §2).
+// whose sequences start anew, gets a record of its own
+// (docs/design/event-log.md).
 func TestDeadTellsLivesOfMailApart(t *testing.T) {
 	parked := examples["mail-parked"].full.(events.MailParked)
 	subject := func(change func(*events.MailParked)) string {

@@ -7,7 +7,7 @@
 //
 // Not guaranteed. A lapse is not an event: a holder that died is shown until the
 // claim that takes its seat over. Nothing here may be used to decide a claim
-// (design §3). Rows of an older SchemaVersion cannot be read: rebuild them.
+// (docs/design/leases.md). Rows of an older SchemaVersion cannot be read: rebuild them.
 //
 // Concurrency. Nothing here is shared. A View is as safe, and as consistent, as
 // the Snapshot underneath; a store gives each reader one of its own.

@@ -102,7 +102,7 @@ func anyStep(t *rapid.T, handle string, epoch uint64) events.Event {
 	}).Draw(t, "step")
 }
 
-// Design §7: rows rebuilt from nothing equal rows kept up in any batches, also
+// Rows rebuilt from nothing equal rows kept up in any batches, also
 // after a restart that repeats events it had applied, at every prefix.
 func TestRebuiltEqualsIncremental(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -12,7 +12,7 @@ import (
 )
 
 // A handoff's row after each event of it and of the seat that it waits for: its
-// step, the patience of that step (design §5), and its end.
+// step, the patience of that step (docs/design/leases.md), and its end.
 func TestHandoffStepByStep(t *testing.T) {
 	log := append([]events.Event{company(1, "dev"), claim("dev", 1, nodeA)}, handoffEvents("dev", 1, 1)...)
 	for i, want := range []struct {

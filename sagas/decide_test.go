@@ -145,7 +145,8 @@ func meant(epoch uint64, cmd sagas.RequestHandoff) sagas.RequestHandoff {
 }
 
 // TestRequest proves that a seat has one open handoff at a time, of its holder,
-// and that no handoff begins of a tenure that can only end (design §5).
+// and that no handoff begins of a tenure that can only end
+// (docs/design/leases.md).
 func TestRequest(t *testing.T) {
 	second := body()
 	second.Number = 2
@@ -174,7 +175,7 @@ func TestRequest(t *testing.T) {
 }
 
 // TestMarks proves who takes which step, in which order, and that one taken
-// already is no error (design §5).
+// already is no error (docs/design/leases.md).
 func TestMarks(t *testing.T) {
 	warm := sagas.MarkWarmed{Saga: "dev.1", By: b}
 	quiesce := sagas.MarkQuiesced{Saga: "dev.1", By: a}
@@ -274,7 +275,8 @@ func TestComplete(t *testing.T) {
 }
 
 // TestAbandon proves that every step ages out by its own patience, no sooner and
-// never unknown, and which other causes end a handoff when (design §5).
+// never unknown, and which other causes end a handoff when
+// (docs/design/leases.md).
 func TestAbandon(t *testing.T) {
 	for step, patient := range map[events.HandoffStep]events.Millis{
 		events.StepRequested: patience.Warm, events.StepWarmed: patience.Quiesce, events.StepQuiesced: patience.Flush,

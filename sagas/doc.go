@@ -33,7 +33,7 @@
 // asks Next on every event and every timer, and runs the effect that it returns. Next
 // may return the same effect again, so effects must be idempotent. Nothing here knows
 // the time. How long an event has been unseen behind the log's end arrives inside
-// commands, measured by the log clock (design §3).
+// commands, measured by the log clock (docs/design/leases.md).
 //
 // Concurrency. Everything is a value or a pure function; share freely.
 package sagas

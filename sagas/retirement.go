@@ -7,8 +7,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// Retirement is the newest retirement of a seat's mailbox (R1, design §5). Its
-// newest event alone tells all of it.
+// Retirement is the newest retirement of a seat's mailbox (R1,
+// docs/design/leases.md). Its newest event alone tells all of it.
 type Retirement struct {
 	Last                  uint64 // position of that event: the check of the next one; 0: there is none
 	events.RetirementBody        // Number 0: the mailbox was never judged absent

@@ -1,5 +1,5 @@
 // Package allowance decides how much of a seat's budget, its open jobs, the file store and a listener's connections
-// somebody from outside may use. See ADR 0103.
+// somebody from outside may use. See docs/design/channels.md.
 //
 // There are two rules. One party gets a share of each resource. And because addresses are cheap, all anonymous parties
 // together must leave room for everybody else. The owner of a resource counts its use, and asks Policy.Check.

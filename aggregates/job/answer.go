@@ -8,7 +8,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
 
-// This file decides what a person's reply answers. Mail counts as answered only once the reply is delivered (ADR 0126).
+// This file decides what a person's reply answers. Mail counts as answered only once the reply is delivered
+// (docs/design/channels.md).
 
 // AddReply adds a person's reply. In a conversation that she has, its delivery answers the mail up to the position mailEnd.
 func AddReply(j Record, reply events.JobMessage, mailEnd uint64) (Record, error) {

@@ -5,7 +5,8 @@
 // Package jobhost stores the result before it acts on it.
 //
 // A job is work on which a turn suspends: a sandbox command, a question to a person, an approval, or a conversation
-// that a person has taken. Start reading at job.go. "An approval" in docs/design.md follows one job through the code.
+// that a person has taken. Start reading at job.go. "An approval" in docs/design/README.md follows one job through
+// the code.
 //
 // # Adding a kind of job
 //

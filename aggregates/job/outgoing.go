@@ -12,7 +12,7 @@ import (
 )
 
 // This file decides when a post may leave. The posts of a conversation leave in the order in which they were written, by a
-// turn, a job or a person (ADR 0126).
+// turn, a job or a person (docs/design/channels.md).
 
 // HoldFor is for how long the agent's reply waits for a person to give its conversation back. The ledger has the reply for 7 days,
 // and mail that is open for longer would run again. The attempts after the return can take two more days.

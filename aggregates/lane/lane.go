@@ -1,5 +1,5 @@
-// Package lane decides which conversations of a seat run when (ADR 0072). Each conversation has a lane, with its
-// unsettled mail, and at most one run at a time. [Order] decides within a lane, and for a seat without lanes (ADR 0108).
+// Package lane decides which conversations of a seat run when (docs/design/turns.md). Each conversation has a lane, with
+// its unsettled mail, and at most one run at a time. [Order] decides within a lane, and for a seat without lanes.
 // The package does no I/O and reads no clock.
 package lane
 
@@ -12,7 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
 
-// Bounds of a batch: waiting mail of one conversation becomes one turn (ADR 0016).
+// Bounds of a batch: waiting mail of one conversation becomes one turn (docs/design/turns.md).
 const (
 	// MaxBatch is how many messages one turn takes at most.
 	MaxBatch = 32

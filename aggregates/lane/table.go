@@ -188,8 +188,8 @@ func (t *Table) Next(now time.Time, g Gate) *Run {
 }
 
 // blocker returns a lane that has to go before the run, or nil. The ledger stops the second copy of a mail only once
-// the first is done. And an answer must not overtake the turn that asked (ADR 0038), which has another lane if its own
-// mail had no conversation.
+// the first is done. And an answer must not overtake the turn that asked (docs/design/turns.md), which has another
+// lane if its own mail had no conversation.
 func (t *Table) blocker(r *Run) *lane {
 	for _, m := range r.Mail {
 		if l := t.working[m.ID]; l != nil {

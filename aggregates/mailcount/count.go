@@ -1,4 +1,4 @@
-// Package mailcount decides whether the event log has lost mail of an inbox. See ADR 0137.
+// Package mailcount decides whether the event log has lost mail of an inbox. See docs/design/turns.md.
 //
 // A gap between two positions of MAIL proves nothing, because all seats share the stream and settled mail is purged. So
 // a holder remembers where it knows unread mail to be, and notices when a read passes over such a position.

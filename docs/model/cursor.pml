@@ -1,6 +1,6 @@
 /* One mailbox: its cursor taken over by each tenure, an attempt recorded before
  * its turn, a completion recorded before its settlement; mail purged up to the
- * watermark (design §4, §6).
+ * watermark (docs/design/leases.md and turns.md).
  *
  * Why the abstractions are sound:
  *

@@ -1,6 +1,6 @@
 /* Handoffs of one seat between two nodes: requested, warmed, quiesced, flushed,
  * released in one batch with the lease, claimed, completed; declined and
- * abandoned at every step; crashes, plain releases and lapses beside it (§5).
+ * abandoned at every step; crashes, plain releases and lapses beside it.
  *
  * Why the abstractions are sound:
  *

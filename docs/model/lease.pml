@@ -1,7 +1,8 @@
 /* One lease: claimed, renewed, released and fenced by compare-and-set on the
  * newest event of its family; lapsed by the log clock; counted by its holder
- * from before each send (design §3). The cursor of the seat's mailbox is in it
- * as one word, for the wall behind the lease (§4); cursor.pml has it in full.
+ * from before each send (docs/design/leases.md). The cursor of the seat's
+ * mailbox is in it as one word, for the wall behind the lease; cursor.pml has
+ * it in full.
  *
  * Why the abstractions are sound:
  *

@@ -1,7 +1,8 @@
 // Package mailid decides whose the id of a mail is.
 //
 // The ledger, a waiting caller and a post all find work by its id alone. So an id belongs to the sender and the
-// conversation that used it first, and the mail of anybody else must never run or be answered under it (ADR 0140).
+// conversation that used it first, and the mail of anybody else must never run or be answered under it
+// (docs/design/turns.md).
 package mailid
 
 import (

@@ -1,5 +1,5 @@
 // Package requester says who asked for the work on a mail. Whoever reaches the broker chooses a mail's headers, so a user
-// counts only with a proof that a node has made with the fleet's key. See ADR 0113.
+// counts only with a proof that a node has made with the fleet's key. See docs/design/agents.md.
 package requester
 
 import (

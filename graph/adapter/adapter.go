@@ -1,5 +1,11 @@
 // Package adapter is what the adapters of other people's protocols share: the API as they see it, and the words in which
-// they tell what became of a message. See ADR 0096.
+// they tell what became of a message.
+//
+// OpenAI's SDKs retry without an idempotency key, and a retry must not run a turn again. So a mail's id is a digest of
+// the request and a random part, and a request that is marked as a retry looks for that digest. If it cannot tell, it is
+// refused. The digest alone would drop the second of two equal messages. A table of requests would cost each first
+// attempt a write, and be one more store to back up and erase. An MCP call answers with plain JSON, and long work is
+// fetched by its id, so that no stream has to be resumed.
 package adapter
 
 import (

@@ -1,6 +1,15 @@
-// Package signin lets a person sign in to the console through an OpenID Connect provider. See ADR 0094.
+// Package signin lets a person sign in to the console through an OpenID Connect provider.
 //
 // Neither a flow nor a session is stored: the browser holds them, and any node with the client secret can check them.
+//
+// So strangers cannot make a node store anything. Sessions in the broker would cost a read for each request, and the
+// console would be unusable while the broker is away. A signing key there would let every backup forge an admin's
+// session. The provider redirects to the console's page, whose script finishes the sign-in from the same origin, so
+// the API needs no exception for other sites.
+//
+// A session names a role, and takes its rights from the revision in force. Signing out raises a shared count, which
+// ends all of that person's sessions. A list of revoked sessions would need an expiry, and could not end the one on a
+// lost phone.
 package signin
 
 import (

@@ -245,7 +245,7 @@ func (b *eachBatch) makeWay(ctx context.Context, member int) (bool, error) {
 }
 
 // singles stores what is left one by one, when the broker has no room for
-// batches (design §2).
+// batches (docs/design/event-log.md).
 func (b *eachBatch) singles(ctx context.Context) {
 	for _, member := range b.left {
 		receipt, err := b.log.Append(ctx, b.name, b.ws[member])

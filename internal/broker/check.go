@@ -41,7 +41,7 @@ func checkWrite(s settings, w events.Write) error {
 	}
 	if w.Header.Get(headerMsgID) != "" && (w.Check != nil || s.stream != events.StreamMail) {
 		// On replicated streams dedupe answers before the check, so a zombie's
-		// repeat would read as success (design §2).
+		// repeat would read as success (docs/design/event-log.md).
 		return refuse("%s is only for unconditional MAIL writes", headerMsgID)
 	}
 	if w.Check == nil {

@@ -58,7 +58,7 @@ type ConnectConfig struct {
 
 // Conn is one connection to a broker. It reconnects for ever and keeps no
 // buffer meanwhile: what is sent while it is broken fails at once, so that
-// nothing arrives late without its sender knowing (design §2).
+// nothing arrives late without its sender knowing (docs/design/event-log.md).
 type Conn struct {
 	nc     *nats.Conn
 	local  LocalStore // never nil

@@ -202,7 +202,7 @@ func contractFollowBehind(t *testing.T, f fleet) {
 }
 
 // A stream swapped underneath its reader stops it: nothing of the new one is
-// handed over as if it followed on the old (design §10, schedule 10).
+// handed over as if it followed on the old (schedule 10).
 func contractFollowRecreated(t *testing.T, f fleet) {
 	fill(t, f, 10)
 	started := make(chan struct{})
@@ -297,7 +297,7 @@ func contractIdentity(t *testing.T, f fleet) {
 }
 
 // MAIL or CURSOR recreated: the check that every reader makes on opening says
-// so (design §10, schedule 10).
+// so (schedule 10).
 func contractIdentityRecreated(t *testing.T, f fleet) {
 	marks := broker.Marker{Store: f.stores[0], Source: "n1:0123abcd"}
 	ids, err := marks.Mark(t.Context())

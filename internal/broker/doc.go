@@ -1,6 +1,6 @@
 // Package broker is the client of the event log: connections to NATS, the
 // streams of a fleet, the log on top of them and the log
-// clock (design §2, §3).
+// clock (docs/design/event-log.md and leases.md).
 //
 // The packages below this one build on it or serve it: server runs NATS inside a node, bus and peer make requests between
 // nodes, blob stores bytes, follow and prune read and trim streams, and damage, vitals and resize decide for the servers.

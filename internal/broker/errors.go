@@ -30,7 +30,8 @@ func (e *RefusedError) Error() string {
 // belongs to.
 type IdentityReason string
 
-// The ways in which a stream's identity can fail to hold (design §2).
+// The ways in which a stream's identity can fail to hold
+// (docs/design/event-log.md).
 const (
 	Recreated     IdentityReason = "the stream was created anew"
 	MarkerGone    IdentityReason = "the marker that the position rests on is not there"

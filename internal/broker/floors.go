@@ -89,7 +89,7 @@ func (f Facts) newest(ctx context.Context, filter string) (events.Message, error
 		}
 		// The message there was removed. Or the leader has a majority, and has had less for
 		// longer than any lags: the stream was set back, which is for those to judge who
-		// know its markers (design §2).
+		// know its markers (docs/design/event-log.md).
 		f.store.floors().forget(filter, floor)
 		return m, err
 	}

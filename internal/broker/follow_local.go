@@ -11,7 +11,7 @@ import (
 
 // A cluster puts a consumer on a server of its own choice. A consumer is local if that is the server of the reader's
 // connection. The loss of any other server then costs the reader nothing, so a reader that lasts asks for
-// consumers until one is local (ADR 0133).
+// consumers until one is local (docs/design/event-log.md).
 
 const (
 	// Pauses before a search for a local consumer. Short reads end within the first.

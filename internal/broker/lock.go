@@ -36,8 +36,8 @@ func (e *LockedError) Error() string {
 
 // LockDir takes dir/LOCK, making dir when it is missing. While another process
 // holds it, LockDir waits up to wait for that to stop. Taken before the stores
-// are opened and the broker is started, released last (design §2): neither of
-// them keeps a second process out.
+// are opened and the broker is started, released last
+// (docs/design/event-log.md): neither of them keeps a second process out.
 func LockDir(ctx context.Context, dir string, wait time.Duration) (*Lock, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory %s cannot be made: %w", dir, err)

@@ -39,7 +39,7 @@ const (
 // It keeps samples (P, t): receiving the stream's position P and then reading
 // the clock t proves that everything up to P happened before t. So an event at
 // s ≤ P is at least now − t old, no matter what a wall clock says. Nothing in here
-// looks at Message.At (L6, design §3).
+// looks at Message.At (L6, docs/design/leases.md).
 //
 // It errs in one direction only: a stale position, a merged or a late sample
 // make events look younger than they are.
@@ -117,7 +117,8 @@ func (c *LogClock) Sample(ctx context.Context) error {
 	c.told = number
 	if !c.created.Equal(info.CreatedAt) || info.Last < c.last {
 		// Another stream, or the same one set back: what was seen of the one before
-		// would make a young event of this one look old (design §2, §3).
+		// would make a young event of this one look old (docs/design/event-log.md
+		// and leases.md).
 		c.samples, c.questions = newSamples(c.ttl), nil
 	}
 	c.answered(question{info.Last, before})

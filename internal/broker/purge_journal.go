@@ -21,8 +21,9 @@ import (
 )
 
 // A journal is a file with a stream's latest purges, which Open repeats: removed messages can return when NATS
-// recovers from a crash (ADR 0138). Only a single embedded server has journals, since a replica repeats the purges in
-// its Raft log. They lie in the stream's folder, so that they never outlive the sequences that they name.
+// recovers from a crash (docs/design/event-log.md). Only a single embedded server has journals, since a replica
+// repeats the purges in its Raft log. They lie in the stream's folder, so that they never outlive the sequences that
+// they name.
 type journal string
 
 const (

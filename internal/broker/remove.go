@@ -9,7 +9,8 @@ import (
 )
 
 // remove deletes one message. Where a subject keeps only its newest messages, it guards against two faults of NATS
-// (ADR 0138) with purges that end below the subject's oldest message. Such a purge removes nothing that can be read.
+// (docs/design/event-log.md) with purges that end below the subject's oldest message. Such a purge removes nothing
+// that can be read.
 func (s *jsStream) remove(ctx context.Context, seq uint64, leaveBytes bool) error {
 	if s.perSubj <= 0 || s.once || s.noDel {
 		return s.askDelete(ctx, seq, leaveBytes)

@@ -34,7 +34,8 @@ type Source struct {
 }
 
 // NewSource returns a source of the fleet's events. Of FLEET it reads the edges
-// only: renewals carry nothing that a reader of ownership keeps (design §7).
+// only: renewals carry nothing that a reader of ownership keeps
+// (docs/design/event-log.md).
 func NewSource(store Store) *Source {
 	return &Source{store: store, filters: map[events.Stream][]string{events.StreamFleet: store.Subjects().FleetEdges()}}
 }

@@ -110,8 +110,8 @@ type Store interface {
 
 	// Subscribe calls fn for every message published under subject from now on: when it
 	// returns, the broker knows of it. A wake-up may be lost (connection broken, fn too slow),
-	// so it is never the only way to learn of mail (design §6). After a broken connection, fn is
-	// called with a Wake of no message.
+	// so it is never the only way to learn of mail (docs/design/turns.md). After a broken connection, fn
+	// is called with a Wake of no message.
 	// stop waits until fn is not running. fn must neither block nor call stop: all functions wait for it.
 	Subscribe(ctx context.Context, subject string, fn func(events.Wake)) (stop func(), err error)
 

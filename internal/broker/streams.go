@@ -29,7 +29,7 @@ const (
 	format     = "1"
 )
 
-// settings are what design §2 fixes for one stream.
+// settings are what is fixed for one stream.
 type settings struct {
 	stream  events.Stream
 	name    string // the broker's, as events.Subjects.StreamName
@@ -113,7 +113,7 @@ func (s settings) config(replicas int, metadata map[string]string) jetstream.Str
 		MaxMsgSize:         MaxMessage,
 		MaxAge:             s.maxAge,
 		Storage:            jetstream.FileStorage,
-		Compression:        jetstream.NoCompression, // a kill can corrupt a compressed block: ADR 0015
+		Compression:        jetstream.NoCompression, // a kill can corrupt a compressed block
 		Replicas:           replicas,
 		Duplicates:         dedupeWindow,
 		DenyDelete:         s.noDel,

@@ -5,6 +5,15 @@
 // compare-and-set, so no copy needs to be current for a task to get exactly one owner.
 //
 // Start reading at aggregates/records, which has the pure rules, and then at service.go.
+//
+// A copy has its own follower, because its rules for gaps differ from those of the views. It searches with indexes
+// in memory, since a search engine's files would be a second store to keep consistent. Files are read from the
+// stream's leader: at a lagging replica, a new object looks lost and its chunks look abandoned. The tombstone of a
+// promoted page is never purged, or the page would come back. Deleted files do not count towards max_size, or
+// deleting one would free no room until it is collected.
+//
+// A page is indexed whole and in pieces, which finds more than either alone. A role's documents always confine what
+// its seat reads, so that listing the tool search cannot open the whole estate to strangers.
 package estate
 
 import (

@@ -16,8 +16,8 @@ import (
 // that got no answer may be stored a little later.
 const maxMisses = 8
 
-// Returned is Called for a call that may outlive its tenure (ADR 0111). It returns once the result is stored, nothing is
-// left to store, or ctx ends.
+// Returned is Called for a call that may outlive its tenure (docs/design/turns.md). It returns once the result is
+// stored, nothing is left to store, or ctx ends.
 func (m *Memories) Returned(ctx context.Context, tenure commands.Tenure, t *turn.Turn, c events.CallReturned) {
 	s := m.in(tenure)
 	if s != nil {

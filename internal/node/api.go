@@ -102,7 +102,7 @@ const silentFor = 5 * time.Second
 func (n *Node) answered() bool { return n.Store.Connected() && n.logClock.Silence() <= silentFor }
 
 // Copy implements graph.Views. A node that is cut off hears of nothing new, which looks the
-// same as if there were nothing: then the copy's state is unknown (design §7).
+// same as if there were nothing: then the copy's state is unknown (docs/design/event-log.md).
 func (a answers) Copy(st events.Stream) projections.Copy {
 	c := a.n.Views.Copy(st)
 	if a.n.logClock.Silence() > silentFor && (c.State == projections.CopyCurrent || c.State == projections.CopyBehind) {

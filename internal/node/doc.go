@@ -30,4 +30,14 @@
 //     (parts, tools and wrappers) takes effect in the order of that list.
 //  5. To call another node, use a peer.Method, and handle the case that a node of the previous release does not know
 //     the method. To act for a seat that no node runs, call borrow.Seat.
+//
+// # Design choices
+//
+// A module is a struct of optional fields rather than a set of interfaces, so that all hooks are in one place and a
+// misspelled one does not compile. Modules pass values to each other as arguments. If they shared fields of Node, one
+// that read a field too early would get nil, and nothing would show who uses what. They are made in one order and take
+// effect in another, because some need a module that must take effect after them. Registration from init would make the
+// order depend on file names, and one function of plain calls is easier to read than a dependency injection container.
+//
+// Tests use Badger's own in-memory mode for the views, so there is no second implementation to keep alike.
 package node

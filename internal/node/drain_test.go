@@ -50,7 +50,7 @@ func drainRounds(tb testing.TB, nodes []*hosted, rounds int) {
 // while mail flows to all of them. By what the log says no seat is dark for a
 // second in 99 of 100 handoffs; each piece of mail is completed once, none needed
 // a second attempt, since a handoff waits for the turn in flight, and the history
-// audits clean (design §5, H4, D3).
+// audits clean (docs/design/leases.md, H4, D3).
 func TestDrainsUnderMail(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -82,7 +82,7 @@ func TestQuorumLostForAHeartbeatAndAHalf(t *testing.T) {
 
 // TestCase33BrokerRestarts: the broker is away again and again, at random intervals. A
 // lease that changes afterwards is in each node's view within two seconds, or the view says
-// that it is not current, and becomes so (case 33, design §7).
+// that it is not current, and becomes so (case 33, docs/design/event-log.md).
 func TestCase33BrokerRestarts(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -268,7 +268,8 @@ func (r *recorder) all() []string {
 // has the duty that retires mailboxes. It reads all of it and does none of it again:
 // what it writes is its presence, its duties and its marks, nothing is removed from
 // any stream, and its rows are, byte for byte, those of the node that was there all
-// along, and of a third that reads them afterwards (case 30, design §5, §7).
+// along, and of a third that reads them afterwards (case 30, docs/design/leases.md and
+// event-log.md).
 func TestCase30RebuiltNodeActsOnNothing(t *testing.T) {
 	onlyInFull(t)
 	t.Parallel()

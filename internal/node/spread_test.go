@@ -10,7 +10,8 @@ import (
 )
 
 // TestSurplusSpreads: the surplus of a node goes to one that joins within a
-// minute, whatever its size, each seat by one handoff (P4, design §5).
+// minute, whatever its size, each seat by one handoff (P4,
+// docs/design/leases.md).
 func TestSurplusSpreads(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

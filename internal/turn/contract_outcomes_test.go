@@ -127,7 +127,8 @@ func contractDefer(t *testing.T, f *mailFleet) {
 }
 
 // contractNamedHolds: a quiesce waits for the turn in flight, each hold is lifted
-// by its name alone, and while there is one no turn starts (H3, design §5).
+// by its name alone, and while there is one no turn starts (H3,
+// docs/design/leases.md).
 func contractNamedHolds(t *testing.T, f *mailFleet) {
 	a, othersWork := &agent{}, f.neighbour()
 	started, finish := make(chan struct{}), make(chan struct{})

@@ -27,7 +27,8 @@ const (
 // errSkipped says that a read has passed over mail which the holder knows of.
 var errSkipped = errors.New("the event log lacks mail that waits for the seat")
 
-// counting is how an inbox notices that the log has lost mail (ADR 0137). It stays empty in other mailboxes.
+// counting is how an inbox notices that the log has lost mail (docs/design/turns.md). It stays empty in
+// other mailboxes.
 type counting struct {
 	wakesMu sync.Mutex
 	wakes   [][2]uint64 // each has a position and the one before it; guarded by wakesMu

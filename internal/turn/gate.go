@@ -13,7 +13,7 @@ import (
 
 // gate decides whether an inbox may start a turn. It is shut while it has a named hold,
 // and lets callers wait for the end of the turns in flight. Each caller lifts only its own
-// holds (design §5).
+// holds (docs/design/leases.md).
 type gate struct {
 	mu       sync.Mutex
 	holds    sagas.Holds

@@ -16,7 +16,8 @@ import (
 // errDetached ends an inbox's work when the seat is released.
 var errDetached = errors.New("the seat lets go of its inbox")
 
-// mode is how a seat's loop serves its foreground mailboxes: as serial, or as lanes (ADR 0108). Only the loop calls it.
+// mode is how a seat's loop serves its foreground mailboxes: as serial, or as lanes (docs/design/turns.md). Only the loop
+// calls it.
 type mode interface {
 	// busy reports whether runs are under way beside the loop. While they are, their processes cannot be told from leftovers.
 	busy() bool

@@ -284,7 +284,7 @@ func (x *Inboxes) of(handle string) *inbox {
 }
 
 // Run looks for lost wake-ups, one request for the whole node at each heartbeat and after a broken connection,
-// until ctx ends (design §6).
+// until ctx ends (docs/design/turns.md).
 func (x *Inboxes) Run(ctx context.Context) error {
 	defer x.late.close()
 	defer x.Programs.Close(context.WithoutCancel(ctx))

@@ -31,7 +31,7 @@ type Jobs interface {
 	// Begin returns the jobs' side of an attempt that resumes no job.
 	Begin(t *Turn) JobAttempt
 
-	// Taken reports whether a person has taken the conversation (ADR 0115). It must not block.
+	// Taken reports whether a person has taken the conversation (docs/design/channels.md). It must not block.
 	Taken(handle, conversation string) bool
 	// WasTaken reports whether a taking of the conversation is still on record. It must not block.
 	WasTaken(handle, conversation string) bool
@@ -43,8 +43,8 @@ type Jobs interface {
 	// KeptFrom returns the sender and the conversation of the mail with that id, if a taking has it. It must not block.
 	KeptFrom(handle, id string) (sender, conversation string, kept bool)
 
-	// Enqueue orders the reply to the mail at seq with the posts of jobs and people (ADR 0126), and returns it with
-	// Written and Clear set. It must not block.
+	// Enqueue orders the reply to the mail at seq with the posts of jobs and people (docs/design/channels.md), and returns it
+	// with Written and Clear set. It must not block.
 	Enqueue(d Delivery, seq uint64) Delivery
 	// Dequeue is told that such a post has ended, and why it was given up.
 	Dequeue(ctx context.Context, d Delivery, failed error)
@@ -84,8 +84,8 @@ type JobAttempt interface {
 	// RunEnd returns what came of the run to which the turn has replied, if there is one.
 	RunEnd() events.TurnRun
 
-	// Check applies the role's rules to a call (ADR 0112). It never requires approval for a call that is approved, or
-	// of a tool that cannot ask for it.
+	// Check applies the role's rules to a call (docs/design/agents.md). It never requires approval for a call that is
+	// approved, or of a tool that cannot ask for it.
 	Check(t tool.Tool, args json.RawMessage, approved bool) rules.Verdict
 	// Approval returns the decision that the step of the approved call copies.
 	Approval() events.Approval

@@ -15,8 +15,9 @@ import (
 // holdsFor is how long a busy seat relies on JobsChanged alone.
 const holdsFor = time.Second
 
-// lanes is the mode of a seat whose concurrency is above 1 (ADR 0072). The seat's loop reads its foreground mailboxes
-// ahead into a table, and starts the runs that the table chooses, each in a goroutine of its own.
+// lanes is the mode of a seat whose concurrency is above 1 (docs/design/turns.md). The seat's loop reads its
+// foreground mailboxes ahead into a table, and starts the runs that the table chooses, each in a goroutine of its
+// own.
 type lanes struct {
 	table       lane.Table
 	concurrency atomic.Int64

@@ -15,7 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 )
 
-// This file lets the outside calls of a seat with lease_ttl outlive their tenure (ADR 0111).
+// This file lets the outside calls of a seat with lease_ttl outlive their tenure (docs/design/turns.md).
 
 // lateCalls owns the goroutines of a node that make such calls, or record their results. A turn has at most two for each
 // call, and each ends within the call's Wait once the tenure is over.

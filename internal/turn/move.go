@@ -8,7 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 )
 
-// This file ends the model turns that would hold up a planned move of a seat with lease_ttl (ADR 0111).
+// This file ends the model turns that would hold up a planned move of a seat with lease_ttl (docs/design/turns.md).
 
 // errMoved ends a turn that is to go on at its step on the seat's next holder.
 var errMoved = fmt.Errorf("%w: the seat moves, and the turn goes on there", runner.ErrFenced)

@@ -81,7 +81,7 @@ func (w *wide) play(script string) {
 }
 
 // TestOrderOfMail runs the same mail without lanes, and with lanes that a limit narrows to one turn at a time. A turn
-// takes a second, unless it ends with an error. The orders differ only where ADR 0108 says so.
+// takes a second, unless it ends with an error. The orders differ only where docs/design/turns.md says so.
 func TestOrderOfMail(t *testing.T) {
 	fails := func() error { return errors.New("no") }
 	for name, c := range map[string]struct {

@@ -6,7 +6,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// Requesters says who asked for the work on mail (ADR 0113).
+// Requesters says who asked for the work on mail (docs/design/agents.md).
 type Requesters struct {
 	// Of is commands.Shell.Requester. If it is nil, no mail has a requester.
 	Of func(ctx context.Context, msg events.Message, mail events.Mail) (r events.Requester, unproved bool, err error)

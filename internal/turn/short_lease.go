@@ -13,7 +13,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
-// This file takes up the turns and calls that an earlier tenure with lease_ttl left unfinished (ADR 0111).
+// This file takes up the turns and calls that an earlier tenure with lease_ttl left unfinished
+// (docs/design/turns.md).
 
 // LimitFormerCall is the name under which a Load tells that conversations wait for a former holder's outside call.
 const LimitFormerCall = "a former holder's outside call"

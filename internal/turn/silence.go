@@ -11,7 +11,7 @@ import (
 )
 
 // Silence is a word and no tool, so that every kind of agent can choose it. No model says the word by accident, as it may
-// give an empty answer. See ADR 0105.
+// give an empty answer. See docs/design/channels.md.
 const silenceOffered = " If the message needs no answer from you, as when it is written to another person and you only got a copy, " +
 	"answer with NO_REPLY and nothing else: then nothing is sent."
 

@@ -50,7 +50,8 @@ func (b *mailbox) tidy(ctx context.Context) disposition {
 }
 
 // purge removes settled mail while it is fresh: late and scattered it would
-// stall every publish (design §6). Never on another stream's sequences.
+// stall every publish (docs/design/turns.md). Never on another stream's
+// sequences.
 func (b *mailbox) purge(ctx context.Context) error {
 	mark := b.cursor().Watermark()
 	if mark <= b.purged {

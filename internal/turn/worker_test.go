@@ -43,7 +43,8 @@ func TestAttemptIsRecordedFirst(t *testing.T) {
 }
 
 // TestAttemptNotRecordedStartsNothing proves that without the log's first-hand
-// answer no turn starts, and that one starts when it comes (D4, design §4).
+// answer no turn starts, and that one starts when it comes (D4,
+// docs/design/leases.md).
 func TestAttemptNotRecordedStartsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fleetOf(t)

@@ -73,8 +73,8 @@ func (ms Marks) Add(r events.Recorded) {
 // Mask returns the mask of these marks, and of those that are added later.
 func (ms Marks) Mask() Mask { return func(key string) Mark { return ms[key] } }
 
-// A Mask hides what erasures cannot remove, because its stream allows no deletion (ADR 0100). It looks up a mark by its
-// key. Views, answers, exports and backups all apply this one rule.
+// A Mask hides what erasures cannot remove, because its stream allows no deletion (docs/design/history.md). It looks up
+// a mark by its key. Views, answers, exports and backups all apply this one rule.
 type Mask func(key string) Mark
 
 func (m Mask) mail(handle, id string) Mark { return m(ofMail + events.MailToken(handle, id)) }

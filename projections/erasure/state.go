@@ -1,5 +1,5 @@
-// Package erasure has the state of a customer's erasure, and the masks that hide what it cannot remove (ADR 0099).
-// The views import it, so it imports only package events.
+// Package erasure has the state of a customer's erasure, and the masks that hide what it cannot remove
+// (docs/design/history.md). The views import it, so it imports only package events.
 //
 // The packages in internal/history/erase find the customer's data and remove it.
 package erasure

@@ -58,7 +58,8 @@ func (e *evidence) checkedFrom(r record) int64 {
 
 // afterHiddenPause says whether a call may be that of a turn which a pause no
 // clock shows ran through: the fence inside of the turn rests on clocks, so until
-// a renewal is refused, a heartbeat later at most, it cannot know (design §4).
+// a renewal is refused, a heartbeat later at most, it cannot know
+// (docs/design/leases.md).
 func (e *evidence) afterHiddenPause(r record) bool {
 	const grace = ttl/3 + 3*time.Second
 	for _, s := range e.nodes[r.Node].hidden {
@@ -70,9 +71,9 @@ func (e *evidence) afterHiddenPause(r record) bool {
 }
 
 // judgeEpochs: once a call of one epoch was let through, none of an older epoch
-// of that seat is checked and let through any more (F2, design §4). A call is
-// judged by the earliest moment at which it can have been checked, so that none
-// is blamed that may have been in time.
+// of that seat is checked and let through any more (F2, docs/design/leases.md).
+// A call is judged by the earliest moment at which it can have been checked, so
+// that none is blamed that may have been in time.
 func judgeEpochs(e *evidence) (violations []string, excused int) {
 	first := map[string]map[uint64]record{} // by seat and epoch: the first answered call
 	for _, r := range e.records {

@@ -177,8 +177,9 @@ func awaitOneLeader(t *testing.T, dir string) {
 // of their last renewals, mail is worked on, the history is legal. The command
 // that the supervisor prints brings it back, and the spread is even again within a
 // minute, no seat moved twice. A node that is left alone says that the log does not
-// answer. The supervisor killed, the nodes it started are gone (P2, L3, design §2:
-// a fleet's embedded cluster lives through the loss of a server).
+// answer. The supervisor killed, the nodes it started are gone (P2, L3,
+// docs/design/event-log.md: a fleet's embedded cluster lives through the loss of a
+// server).
 func TestFleetLosesANode(t *testing.T) {
 	t.Parallel()
 	began, dir := time.Now(), t.TempDir()

@@ -76,7 +76,7 @@ func tenureOf(t *testing.T, nodes map[string]*running, seat string) (holder stri
 // its TTL. The other takes the seat and runs the mail again, and the first one's agent
 // has ended although its node is stopped. Resumed, the first
 // makes no further call, settles nothing and starts nothing under its old
-// epoch, and what its turn had sent stands once (design §10 schedules 5 and 13
+// epoch, and what its turn had sent stands once (schedules 5 and 13
 // on real processes, A1, F2, F5, W1; cases 4, 9).
 func TestCase4StoppedPastItsTTL(t *testing.T) {
 	dir, url := fleettest.AgentDir(t), externalBroker(t)

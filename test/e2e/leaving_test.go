@@ -12,7 +12,7 @@ import (
 // TestRefusedMidMove: a seat that is on its way is not moved, given back or moved
 // again until it has arrived; a node that takes no seats is no target; and a node
 // whose file names another lease TTL than its fleet has takes the fleet's and says
-// so (design §5, P6, L7).
+// so (docs/design/leases.md, P6, L7).
 func TestRefusedMidMove(t *testing.T) {
 	t.Parallel()
 	dir, url := fleettest.AgentDir(t), externalBroker(t)

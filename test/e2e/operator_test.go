@@ -123,7 +123,7 @@ func (p *pair) refused(code string, args ...string) {
 // a paused seat runs nothing, also where it moved to, until it is resumed; a
 // fenced holder stops, and a successor takes over when its time is over; what
 // names nothing, or comes too late, is refused by name; and the history of it
-// all stands the audit (P6, P8, P13, H3, design §5).
+// all stands the audit (P6, P8, P13, H3, docs/design/leases.md).
 func TestOperatorsWork(t *testing.T) {
 	t.Parallel()
 	p := startPair(t, 5)

@@ -44,7 +44,8 @@ func TestSameIDRunsOnce(t *testing.T) {
 // TestCase15KilledInATurn: a node killed in the middle of a turn, before any
 // effect, and started again: its seats are held again under higher epochs, at once
 // and not after a TTL, the turn runs again once and says so, and the history audits
-// clean, live and exported (design §3 local, L2, K1, case 15, case 13).
+// clean, live and exported (a restart in the same directory, L2, K1, case 15, case
+// 13).
 func TestCase15KilledInATurn(t *testing.T) {
 	t.Parallel()
 	dir, data := fleettest.AgentDir(t), t.TempDir()

@@ -54,7 +54,8 @@ func TestTutorial(t *testing.T) {
 			continue
 		}
 		if strings.Contains(blocks[0].output, "LAPSED") {
-			// If the killed server fed node-1's view, that stays behind until heartbeats are missed (ADR 0109).
+			// If the killed server fed node-1's view, that stays behind until heartbeats are missed
+			// (docs/design/event-log.md).
 			r.bash(i+1, "until tenure seat show support | grep 'node-3:.* LAPSED'; do sleep 0.2; done")
 		}
 		if r.follow(blocks[0]); strings.Contains(blocks[0].text, "job approve") {

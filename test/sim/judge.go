@@ -67,7 +67,7 @@ func (d Deed) String() string {
 //     with nothing that was forgotten; each piece of work is remembered once.
 //
 // Of a process that slept through a pause that no clock showed, only what the
-// broker enforces is asked (design §4): what its turns do beyond is counted as
+// broker enforces is asked (docs/design/leases.md): what its turns do beyond is counted as
 // duplicated.
 type Judge struct {
 	ttl time.Duration // the fleet's

@@ -46,7 +46,8 @@ func (j *Judge) unrecorded(l letter) bool {
 	return j.excused[Unwritten+" "+l.seat+" "+l.id] || j.excused[Unread+" "+l.seat+" "+l.id]
 }
 
-// checkNotOvertaken checks that the answer or resume which a completion waits for has had no turn yet (ADR 0038).
+// checkNotOvertaken checks that the answer or resume which a completion waits for has had no turn yet
+// (docs/design/turns.md).
 func (j *Judge) checkNotOvertaken(e events.TurnCompleted, at time.Time) {
 	next, begun := j.given[letter{e.Handle, e.Next}]
 	if begun && next.Before(at) && !j.unrecorded(letter{e.Handle, e.EventID}) && len(j.naps[e.Owner]) == 0 {

@@ -109,7 +109,7 @@ func (s *service) turnErasedBy(key mailKey, at time.Time) bool {
 }
 
 // sharesErasedWork reports whether the work on a message ends in the same turn or job as that on an erased one. Such work is
-// erased whole, with its reply (ADR 0099).
+// erased whole, with its reply (docs/design/history.md).
 func (s *service) sharesErasedWork(m *message) bool {
 	last := s.lastOf(mailKey{m.seat, m.id})
 	for key, other := range s.messages {

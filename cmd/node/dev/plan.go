@@ -27,8 +27,8 @@ import (
 // cluster, however many there are: on one disk and a few cores five copies of
 // each write buy nothing but the loss of a second node at once. The others
 // connect to those three as clients, which is how a larger fleet is built too
-// (design §2). Two nodes are refused: a log on two servers stops when either
-// does, so the second would only look like safety.
+// (docs/design/event-log.md). Two nodes are refused: a log on two servers stops
+// when either does, so the second would only look like safety.
 const (
 	logNodes      = 3
 	maxFleetNodes = maxChildren

@@ -1,6 +1,17 @@
 // Package llm asks the endpoints of models. Embeddings says what texts mean, as vectors. Chat has a language model
 // answer and call tools, over OpenAI's chat completions, which most servers speak, OpenAI's Responses, or Anthropic's
 // Messages.
+//
+// The makers' SDKs would add tens of megabytes to the program and minutes to its build, so a separate module only
+// checks this client against them. ChatMessage is the conversation in every protocol, because jobs store it, and a
+// second type would have to be kept beside it. A stream is assembled into the body of a plain response, so one
+// decoder checks both. Providers sign a model's reasoning, so it is sent back only to the protocol, address and model
+// that wrote it. Responses are not stored at the provider, where no fallback could continue them and customers' data
+// would stay.
+//
+// What a server lacks is learned from its refusals. A table of what each model supports would be outdated within
+// months, and says nothing of proxies. No workaround turns reasoning off, since that would silently make the model
+// weaker.
 package llm
 
 import (

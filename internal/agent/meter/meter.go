@@ -4,6 +4,11 @@
 // overshot by at most one step for each attempt under way. A seat that runs several turns at once also holds room for
 // its steps, and narrows near a cap (width.go). Charges of uncapped seats are stored in the background.
 // All methods are safe for concurrent use.
+//
+// A node keeps a snapshot of its fold in its data directory, so that capped seats do not wait for all of USAGE after
+// a restart. The file may be deleted at any time. In the event log it would be a stored format to keep, and one
+// node's mistake would reach all. Reading only the current month would not do, since sessions, chains and reports
+// need the rest.
 package meter
 
 import (

@@ -1,4 +1,5 @@
-// Package blob keeps bytes in the broker: the files of mail, and the sessions of agents. See ADR 0089.
+// Package blob keeps bytes in the broker: the files of mail, and the sessions of agents. See
+// docs/design/channels.md.
 //
 // A blob has a name within a group, and a group belongs to one scope of one seat. Below the stream's prefix:
 //

@@ -3,6 +3,12 @@
 //
 // The connection comes from package broker as a broker.BusCarrier, which is a real one or its twin in memory. Package peer
 // gives questions their types.
+//
+// The bus uses watermill's router and command bus, because plain requests would need the same routing and middleware
+// written by hand. Appends, mail and views do not use watermill: its publisher drops the broker's acknowledgement, and its
+// JetStream subscribers delete what they detach from. Its router would redeliver a message forever if the handler panics,
+// so the bus catches panics itself. wire.go has two more workarounds. They do not wait for a fix in the library, since a
+// process that dies while it stops leaves its seats to lapse.
 package bus
 
 import (
@@ -67,7 +73,7 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// Bus carries operator commands between nodes (design §5): what needs no order
+// Bus carries operator commands between nodes (docs/design/leases.md): what needs no order
 // and is idempotent. Nothing of the log goes over it. Questions, which change nothing, pass beside
 // the commands: see Answer.
 //

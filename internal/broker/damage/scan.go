@@ -1,7 +1,13 @@
 // Package damage finds damage in the files of an embedded server, and keeps the notes that outlast its process.
 //
 // NATS does not report damage reliably: it skips a record that fails its checksum, and its start cuts such records off.
-// So the files are checked before it starts (Store.Check), and while it runs (Store.Scrub). See ADR 0136.
+// So the files are checked before it starts (Store.Check), and while it runs (Store.Scrub). See
+// docs/design/event-log.md.
+//
+// A power cut strikes all servers at once, so a flaw that a crash may explain counts only in bytes that are known to
+// have been flushed. For the same reason, no sender's mail may look like damage. The seal lies in a folder that NATS
+// empties at each start, so even a build that does not know the seal voids it. The layout of NATS's files is no
+// contract: TestScanReadsWhatNATSWrites must pass after each upgrade of NATS.
 package damage
 
 import (

@@ -2,6 +2,12 @@
 //
 // Nothing records how far a resize has come. Each step follows from the cluster as it is, so whoever asks again after an
 // interruption gets the next one. The operator chooses the servers by running exactly those that are to stay.
+//
+// Naming the servers that leave while they still run would not work: NATS chooses which replicas it keeps, so each
+// stream would have to be moved first. A new server takes its vote as soon as its start has been checked. Running
+// without one until the resize would need a second mode, without a store, in every part of a server. Giving the vote
+// back after a failed start is unsafe, because a kill could leave it, and NATS ignores a removed server for five
+// minutes.
 package resize
 
 import (

@@ -32,7 +32,7 @@ const (
 	// askAgain is the pause before a question to the other servers is repeated.
 	askAgain = 250 * time.Millisecond
 	// 50 batches open at once would block every further batch of a stream for
-	// 10 s (design §2): allow more, and give up abandoned ones sooner.
+	// 10 s (docs/design/event-log.md): allow more, and give up abandoned ones sooner.
 	maxOpenBatches    = 1000
 	maxOpenBatchesAll = 5000
 	batchTimeout      = 2 * time.Second

@@ -109,7 +109,8 @@ func TestServerConfigRefused(t *testing.T) {
 }
 
 // A client of the listener sends mail and gets its receipt; leases, cursors, markers, the
-// streams' administration and other clients' answers are closed to it (design §3, local).
+// streams' administration and other clients' answers are closed to it (local
+// coordination).
 func TestLoopbackClientSendsMailOnly(t *testing.T) {
 	s := single(t, "127.0.0.1:0")
 	sendersMayNothingElse(t, s.ClientURL(), inProcess(t, s))

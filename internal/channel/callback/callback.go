@@ -1,5 +1,5 @@
 // Package callback is the channel that posts the results of work to applications, signed as Standard Webhooks.
-// See ADR 0090.
+// See docs/design/channels.md.
 package callback
 
 import (

@@ -1,8 +1,18 @@
 // Package email connects seats to mailboxes: messages read over IMAP become mail, and replies leave over SMTP.
-// See ADR 0087.
 //
 // Anybody can write anything into a message. So parsing never fails and is bounded, and no text of a sender reaches a
 // header or a command unless it has been checked or encoded.
+//
+// The holder stores a message's mail, and then its position in the account, which is fenced by its tenure and can
+// only move forwards. A UID alone would not do, because the server may renumber its messages, and the ledger drops
+// repeats for only seven days. So the position also has digests of the newest messages, and the time up to which all
+// others arrived. A digest of every message would grow without bound. Flags on the server are not fenced, people who
+// read along change them, and not every server has keywords.
+//
+// No erasure reaches the position, so it names no sender. After a restore, messages that the lost fleet may have
+// answered are parked without passing through MAIL, where a holder would run them. The reply address carries the
+// recipient, the thread and the subject, because a reply may follow a job that has waited for weeks. The reader of
+// go-message is not used, because it gives up on malformed fields that real clients and servers write.
 package email
 
 import (

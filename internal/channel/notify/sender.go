@@ -2,7 +2,7 @@
 //
 // The holder of the seat notices_from plans each person's messages in one record, by compare-and-set, and only then
 // posts them through the outbox. So its successor, or a StandIn, sends the same messages under the same keys. Any node
-// serves the page of a link, and takes the press of a button. See ADR 0092.
+// serves the page of a link, and takes the press of a button. See docs/design/channels.md.
 //
 // Start reading at plan.go. Package alert, below this one, tells the staff of trouble in the fleet.
 package notify

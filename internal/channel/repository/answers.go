@@ -11,7 +11,7 @@ import (
 )
 
 // This file decides what the bot has answered. The forge outlasts a restore and a handle, which the event log does not.
-// Nothing is guessed: to drop an unanswered event is worse than to repeat one. See ADR 0131.
+// Nothing is guessed: to drop an unanswered event is worse than to repeat one. See docs/design/jobs.md.
 
 // maxAnswers bounds the bytes of the events in a marker, which must fit into what maxComment leaves of a comment.
 const maxAnswers = 5000

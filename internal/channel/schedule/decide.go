@@ -2,6 +2,10 @@
 //
 // The mail of a due time has a fixed id, and is sent before the due time is recorded. A crash in between, or a
 // second scheduler, repeats only the mail, which the completion ledger drops.
+//
+// The last record names the previous mail, unless a scheduler stopped between the two writes, so a scheduler
+// searches the inbox when a due time has no record. It sends nothing if deciding has taken half a lease TTL,
+// since another may have taken over.
 package schedule
 
 import (

@@ -18,7 +18,7 @@ const (
 )
 
 // Sockets keeps this node's connections in Socket Mode. Slack gives each event to any one of an app's connections, and
-// any node can store mail, so they need no lease (ADR 0086).
+// any node can store mail, so they need no lease (docs/design/channels.md).
 type Sockets struct {
 	Events  *Events
 	Self    events.Incarnation

@@ -1,8 +1,19 @@
-// Package webchat lets the visitors of a site talk to a seat. See ADR 0088.
+// Package webchat lets the visitors of a site talk to a seat.
 //
 // A visitor's message becomes mail, and the seat's posts come back through the outbox of package channel. Both are
 // added to the visitor's transcript in the broker, from which any node serves the browser. Anybody may call, so an
 // error tells nothing about the node.
+//
+// A transcript is needed because a browser may be closed when the reply comes. Completions lack the visitor's
+// text, and the record of turns may be turned off and has what visitors must not see. A message is stored as mail
+// before it enters the transcript, so a crash never shows one that has no mail. No chat has a consumer, since
+// there may be thousands: one subscription wakes all chats of a node.
+//
+// A visitor's id is a hash of her token's random value, which no node keeps, so a backup opens no chat. The
+// signing keys are in the broker, because a key in the company file would need a secret on every node first. The
+// day's counts are there too; in memory, the limits would grow with the fleet and start again at each restart. A
+// signed-in user's sender includes the seat, since two sites may use the same ids. The script sends its token in a
+// header, because browsers block the cookies of a third party's frame.
 package webchat
 
 import (

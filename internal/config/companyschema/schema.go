@@ -4,6 +4,10 @@
 // The schema accepts every document that package company does, and refuses unknown keys, wrong types and most wrong
 // values. References between parts of a document are left to the parser. It is written in draft 7, which editors
 // support best.
+//
+// The shape is declared here a second time, because a parser that the schema drove would lose its messages, which
+// say what to write instead. Tests try many values at each of the parser's keys, so that the two cannot drift
+// apart.
 package companyschema
 
 import (

@@ -2,6 +2,10 @@
 //
 // A tool sends what the document describes, or the import has a note that says what it missed. Only what an operation needs is
 // looked at, so a flaw elsewhere in a large document costs nothing.
+//
+// The import follows references itself, and leaves open what it cannot write out. The loader of kin-openapi refuses a whole
+// schema for one keyword of the wrong type, and would parse shared files again for each operation. Its converter reads only
+// Swagger's address and security schemes, because it loses how the lists in parameters are joined.
 package openapi
 
 import (

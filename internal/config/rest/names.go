@@ -20,7 +20,7 @@ func Portable(argument string) bool { return portableName.MatchString(argument) 
 func Fold(argument string) string { return expr.Fold(argument) }
 
 // SentAs returns the API's name for an argument. Only the request has that name: agents, rules, bindings and approvers all
-// know the argument by the name in the schema (ADR 0135).
+// know the argument by the name in the schema.
 func (o Operation) SentAs(argument string) string {
 	if name, renamed := o.Names[argument]; renamed {
 		return name

@@ -2,7 +2,16 @@
 // nothing: package toolserver does that.
 //
 // Whatever the arguments are, a request keeps its operation's method and host, and each value stays within the place
-// that the operation gives it (ADR 0120).
+// that the operation gives it.
+//
+// The company file has each operation whole, so nodes fetch nothing, and a revision says all that a seat can call. Its
+// schemas have no references, since one that loops could overflow the validator's stack. Arguments that the schema
+// does not name are refused. So is a value in a path where escaping would not do: some servers decode %2F before they
+// route, and no escape keeps the name logout in /users/{name} from being /users/logout.
+//
+// The company file has the name that the agent sees for an argument. If arguments were renamed only when a tool is
+// offered, each check would have to know both names. The validator is santhosh-tekuri/jsonschema, because
+// google/jsonschema-go divides in floating point, and so rejects 19.99 as a multiple of 0.01.
 package rest
 
 import (

@@ -2,7 +2,20 @@
 // splits that into pages, and plans the writes; the command line carries them out.
 //
 // A sync keeps no state of its own. Each page records the document that it comes from, in the same event as its text, so
-// a sync that was interrupted can be run again from any machine (ADR 0121).
+// a sync that was interrupted can be run again from any machine.
+//
+// A separate manifest could not be written together with the pages. The record includes a digest of the text that the
+// sync wrote, which shows a later edit, and a stamp, which saves converting an unchanged document again.
+//
+// PDFs are read by an embedded PDFium and not by an installed pdftotext, so every machine gets the same text. Hidden
+// text is found by drawing each page with and without its text, because rules about single objects would miss clips,
+// masks and layers.
+//
+// One cascade decides the style of each HTML element, since regular expressions miss ordinary selectors. A browser would
+// judge only one screen size, and would have to be installed. Text that a rule may hide is reported. A document that is
+// too costly to check is synced and reported, because a refusal would fail the sync. A linked style sheet is reported
+// but not applied, since a page's stamp would not show its changes. The checks are a closed list, which the reference
+// has: add no further heuristic.
 package documents
 
 import (

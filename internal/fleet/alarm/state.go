@@ -1,5 +1,5 @@
 // Package alarm knows which of the things that seats depend on keep failing, and which approved calls went wrong. See
-// ADR 0128.
+// docs/design/channels.md.
 //
 // Each node counts the failures that it meets (streaks.go), and merges them into one State that the fleet shares
 // (state.go). Board does the reading and writing. Every screen, metric and alert shows that State's List.

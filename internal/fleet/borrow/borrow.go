@@ -73,7 +73,7 @@ func Seat(ctx context.Context, handle string, t Terms, work func(context.Context
 	}
 	defer t.release(ctx, l.Tenure)
 	// An older node that came up before the claim, and after it was looked for, is seen here. One that comes later finds
-	// the seat held (ADR 0018).
+	// the seat held (docs/design/upgrades.md).
 	if err := t.Gate(ctx, l.Claimed); err != nil {
 		return err
 	}

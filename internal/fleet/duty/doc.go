@@ -6,7 +6,7 @@
 // held, and given back when the node stops, after the last tick. If the
 // store does not answer, the tick is skipped. A mailbox
 // is retired only after the grace of *observed* absence, only under the seat's own
-// lease, and only up to its mark: see docs/adr/0017.
+// lease, and only up to its mark: see docs/design/leases.md.
 //
 // Not guaranteed: that two nodes never tick at the same moment. A node that was
 // paused in the middle of a tick finishes it later, even if another node has the duty by

@@ -218,8 +218,7 @@ func TestCase20ReaperKnowsWhatItDoesNotKnow(t *testing.T) {
 
 // TestOlderNodeComesUpDuringAClaim proves that the gate is judged again at the
 // claim's own position: a node of an older protocol that came up after it was looked
-// for is seen there, the seat's lease is given back, and nothing is marked (V1, R6,
-// ADR 0018).
+// for is seen there, the seat's lease is given back, and nothing is marked (V1, R6).
 func TestOlderNodeComesUpDuringAClaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorldOfDev(t)

@@ -9,10 +9,11 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// Renewals prunes old renewals from FLEET with one purge (design §3). Only leases
-// that have lapsed can lose their last renewal that way: every message below the
-// position was seen longer ago than a lapse takes, by clocks that err towards the
-// holder. A lease's epoch is in its claim, which is kept for ever.
+// Renewals prunes old renewals from FLEET with one purge (docs/design/leases.md).
+// Only leases that have lapsed can lose their last renewal that way: every
+// message below the position was seen longer ago than a lapse takes, by clocks
+// that err towards the holder. A lease's epoch is in its claim, which is kept for
+// ever.
 type Renewals struct {
 	TTL time.Duration
 	// Before is the highest position that was received at least that long ago, 0

@@ -110,7 +110,7 @@ func New(deps Deps) *Runner {
 }
 
 // Request asks for a handoff of the seat, from that tenure here to that process
-// (design §5). The handoff waits for a turn in flight for as long as turn (H4).
+// (docs/design/leases.md). The handoff waits for a turn in flight for as long as turn (H4).
 func (r *Runner) Request(ctx context.Context, handle string, epoch uint64, to events.Incarnation, reason events.HandoffReason, by string, turn time.Duration) (sagas.Handoff, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()

@@ -4,6 +4,11 @@
 // Each process holds the lock of its data directory while it lives. So whoever holds the same lock, under the same
 // kernel, knows that all who held it before are gone. A copy of the directory, a reboot or another container has
 // another Digest, and proves nothing.
+//
+// The directory's id alone would prove nothing, since a copy of the disk has it too. Nor would process ids, which
+// are reused and mean nothing in another namespace. Several predecessors are remembered, because a process can die
+// halfway through a takeover. Losing that list only costs the wait. A virtual machine that is cloned with its
+// memory defeats the proof, but it has already duplicated the holder.
 package restart
 
 import (

@@ -265,7 +265,8 @@ func TestSchedule14WithinOneRound(t *testing.T) {
 
 // TestSchedule5UncountedPause proves that a holder whose clocks did not count a
 // pause, and that believes itself healthy, may start and settle nothing once the
-// cursors were taken over: the log refuses its attempt (design §4, D4).
+// cursors were taken over: the log refuses its attempt (docs/design/leases.md,
+// D4).
 func TestSchedule5UncountedPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)

@@ -10,7 +10,7 @@ import (
 
 // TestPresenceClaimedAgain proves that a node which lost its presence while it was
 // cut off, and claims it again under the same incarnation, gets its share back by
-// handoffs: it has not ended, though its presence had (P6, design §5).
+// handoffs: it has not ended, though its presence had (P6, docs/design/leases.md).
 func TestPresenceClaimedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)

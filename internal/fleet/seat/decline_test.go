@@ -28,7 +28,7 @@ func causes(f *seattest.Fleet) map[events.DeclineReason]int {
 // TestBehindTargetDeclines proves that a node that is behind, or cannot read the company
 // that its view has, takes no seat that a peer would hand it, that the seat goes on where it is, that the node is not
 // asked again in every pass, and that it gets its share once it is level (P10,
-// design §5).
+// docs/design/leases.md).
 func TestBehindTargetDeclines(t *testing.T) {
 	for name, config := range map[string]func(late *atomic.Bool) seattest.Config{
 		"view": func(late *atomic.Bool) seattest.Config { return seattest.Config{ID: "b", Behind: late.Load} },
@@ -66,7 +66,7 @@ func behindTargetDeclines(t *testing.T, config func(late *atomic.Bool) seattest.
 }
 
 // TestReplacedTargetDeclines proves that a node does not take a seat that the
-// company has placed elsewhere since it was offered (design §5).
+// company has placed elsewhere since it was offered (docs/design/leases.md).
 func TestReplacedTargetDeclines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)

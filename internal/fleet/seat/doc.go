@@ -8,7 +8,7 @@
 // ended (H6). A missing answer is neither a refusal nor a success (L8).
 //
 // Not guaranteed. The host does not notice a pause that no clock of this machine shows. The
-// broker limits what a former holder can do after it (design §4).
+// broker limits what a former holder can do after it (docs/design/leases.md).
 //
 // Concurrency. Run owns every goroutine and waits for them. Acquiring,
 // releasing and giving back one seat exclude each other by that seat's lock,

@@ -46,7 +46,7 @@ func (j *journal) add(d deed) {
 
 // verdict says which turn did something after a later tenure had begun to act.
 // Effects count only where no pause went uncounted: those meet the in-turn fence
-// alone, and no clock of theirs shows it (design §4).
+// alone, and no clock of theirs shows it (docs/design/leases.md).
 func (j *journal) verdict(effects bool) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 )
 
 // Fleet is what a pass reads. All of it is hints: it orders what is tried, and
-// decides nothing (design §3).
+// decides nothing (docs/design/leases.md).
 type Fleet interface {
 	// Look returns what this node can see now. An error concludes nothing.
 	Look(ctx context.Context) (Sight, error)

@@ -34,7 +34,8 @@ func handoffs(f *seattest.Fleet) (count map[string]int, dark []time.Duration) {
 
 // TestDrainHandsOver proves that a node told to stop hands each seat, by a saga
 // of its own, to a node that has room for it, and that the target claims it on
-// the release itself: no seat waits for a sweep (design §5, H4, P6).
+// the release itself: no seat waits for a sweep (docs/design/leases.md, H4,
+// P6).
 func TestDrainHandsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)
@@ -114,7 +115,7 @@ func (mute) Report(context.Context, commands.Tenure, events.NodeFacts) (commands
 
 // TestDrainDeclined proves that a node told to stop loses no time over a target
 // that declines, as when a whole fleet is told to stop at once: it gives its
-// seats back plainly then, long before a heartbeat (H4, design §5).
+// seats back plainly then, long before a heartbeat (H4, docs/design/leases.md).
 func TestDrainDeclined(t *testing.T) {
 	for name, late := range map[string]time.Duration{"at once": 0, "before the request returns": 100 * time.Millisecond} {
 		t.Run(name, func(t *testing.T) { drainDeclined(t, late) })
@@ -190,7 +191,7 @@ func TestDrainTargetLeft(t *testing.T) {
 }
 
 // TestRebalanceHandsOver proves that a node that joins is given its share by
-// handoffs, each seat moved once (P4, design §5).
+// handoffs, each seat moved once (P4, docs/design/leases.md).
 func TestRebalanceHandsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)
@@ -223,7 +224,8 @@ func (d deaf) ClaimEach(ctx context.Context, cs []commands.Claiming, unseen comm
 
 // TestHandoffTargetDies proves that a handoff whose target was killed in the
 // middle ends, and that its seat is held again: by the source, if nothing was
-// taken down, else by whoever claims it after the reservation (design §5).
+// taken down, else by whoever claims it after the reservation
+// (docs/design/leases.md).
 func TestHandoffTargetDies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)
@@ -245,7 +247,7 @@ func TestHandoffTargetDies(t *testing.T) {
 
 // TestHandoffOfAStuckSeat proves that a source whose teardown cannot be proven
 // keeps the lease through the handoff's end, and gives it back plainly once the
-// teardown succeeds: never a resume (H6, design §5).
+// teardown succeeds: never a resume (H6, docs/design/leases.md).
 func TestHandoffOfAStuckSeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)

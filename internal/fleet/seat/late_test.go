@@ -86,7 +86,7 @@ func TestQuiesceIsForItsTenure(t *testing.T) {
 }
 
 // TestEdgesReadAgain proves that what a live host is given once more drives
-// nothing, as when the read model is damaged and made anew (design §5: a rebuild
+// nothing, as when the read model is damaged and made anew (a rebuild
 // drives nothing by itself).
 func TestEdgesReadAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

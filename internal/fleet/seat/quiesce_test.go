@@ -11,7 +11,8 @@ import (
 
 // TestFewSeatsAreDarkAtOnce proves that a node that empties does not make its
 // seats wait for each other in the dark: by the log never more than two are
-// between quiesced and established, and all of them arrive (design §5).
+// between quiesced and established, and all of them arrive
+// (docs/design/leases.md).
 func TestFewSeatsAreDarkAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)

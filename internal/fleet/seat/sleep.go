@@ -13,8 +13,8 @@ import (
 	"github.com/seat-tenure/tenure/sagas"
 )
 
-// A seat without work sleeps (ADR 0147). It is held, renewed and moved like any other, but the node has not taken its
-// cursors over, and only its first parts are up. It wakes at most once in a tenure, and admits no turn before.
+// A seat without work sleeps (docs/design/leases.md). It is held, renewed and moved like any other, but the node has not taken
+// its cursors over, and only its first parts are up. It wakes at most once in a tenure, and admits no turn before.
 
 // sleepWatch finds the seats that may sleep; *sleep.Watch does.
 type sleepWatch interface {

@@ -308,7 +308,7 @@ func sooner(next, wait time.Duration, known bool) time.Duration {
 //
 // Each goes on its own: a turn that takes long to end holds up neither the
 // other seats nor the pass. A seat that another node has room for is handed to
-// it, which keeps it dark for as short as can be (design §5).
+// it, which keeps it dark for as short as can be (docs/design/leases.md).
 func (w *sweeper) giveBackExcess(ctx context.Context, s Sight, view placement.View, plan placement.Plan) (excess int) {
 	ctx = context.WithoutCancel(ctx) // the node's stop takes up what has not ended
 	self := string(w.deps.Self)

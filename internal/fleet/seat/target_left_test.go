@@ -31,7 +31,8 @@ func (longTurns) Busy(string) bool { return true }
 func (longTurns) Lift(string, func(sagas.Holds) sagas.Holds) {}
 
 // TestTargetLeavesDuringTheTurn: while a seat that is to move waits for its turn in flight, the target is
-// cordoned, stopped or killed, or a revision excludes it. The seat goes on where it is, and nothing of it is taken down (design §5).
+// cordoned, stopped or killed, or a revision excludes it. The seat goes on where it is, and nothing of it is taken down
+// (docs/design/leases.md).
 func TestTargetLeavesDuringTheTurn(t *testing.T) {
 	for name, leave := range map[string]func(t *testing.T, f *seattest.Fleet, b *seattest.Node){
 		"cordoned": func(t *testing.T, _ *seattest.Fleet, b *seattest.Node) {

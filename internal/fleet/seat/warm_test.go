@@ -31,7 +31,7 @@ func moved(t *testing.T, f *seattest.Fleet, parts func(*seattest.Node) []compone
 
 // TestWarmBeforeTheClaim proves that a handoff's target prepares every part while
 // the source still has the seat, and that what is ready there ends only once the seat
-// is established (design §5).
+// is established (docs/design/leases.md).
 func TestWarmBeforeTheClaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, hook := seattest.New(t, ttl), &hooks{}

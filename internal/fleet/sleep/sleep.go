@@ -1,5 +1,5 @@
-// Package sleep finds the claimed seats that have no work, and so need not be taken over yet (ADR 0147). Package seat lets
-// them sleep and wakes them.
+// Package sleep finds the claimed seats that have no work, and so need not be taken over yet (docs/design/leases.md).
+// Package seat lets them sleep and wakes them.
 //
 // Whatever cannot be found out counts as work, because a seat that is awake loses nothing.
 package sleep

@@ -219,7 +219,7 @@ func TestMailIsNobodysFact(t *testing.T) {
 	mail := events.Message{Stream: events.StreamMail, Seq: 1, Subject: fleet.Mail("dev", events.Inbox), Data: []byte("no JSON")}
 	w := must(events.Encode(fleet, events.Meta{ID: "m", Time: h.now}, events.StreamMarked{Stream: events.StreamMail, Marker: "m-9"}))
 	marker := events.Message{Stream: events.StreamMail, Seq: 2, Subject: w.Subject, Header: w.Header, Data: w.Data}
-	known := marker // FLEET records the other streams' markers too (design §2)
+	known := marker // FLEET records the other streams' markers too (docs/design/event-log.md)
 	known.Stream, known.Seq, known.Subject = events.StreamFleet, h.seq[events.StreamFleet]+1, fleet.FleetLog()
 	h.raw(known)
 	for _, m := range append(h.all(), mail, marker) {

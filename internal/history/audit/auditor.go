@@ -197,9 +197,9 @@ func (a *Auditor) Finish() Report {
 }
 
 // cursorsThere looks for the cursors of registered mailboxes. They are created
-// before the mailbox is registered, so one that is absent was lost (design §2).
-// An export may have read CURSOR before both; a record that names a later claim
-// than the registration shows that it did not.
+// before the mailbox is registered, so one that is absent was lost
+// (docs/design/event-log.md). An export may have read CURSOR before both; a
+// record that names a later claim than the registration shows that it did not.
 func (a *Auditor) cursorsThere() {
 	for _, handle := range slices.Sorted(maps.Keys(a.mailboxes)) {
 		for _, box := range events.Mailboxes {

@@ -17,7 +17,7 @@ type handoff struct {
 }
 
 // owed is the event that must directly follow a step of a handoff, since the
-// two are one atomic batch (design §5).
+// two are one atomic batch (docs/design/leases.md).
 type owed struct {
 	event events.Event
 	at    place

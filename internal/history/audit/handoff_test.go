@@ -15,8 +15,8 @@ func inFleet(seq uint64) (events.Stream, uint64) { return events.StreamFleet, se
 const stranger events.Incarnation = "node-1:00000000"
 
 // TestReservationsAreRespected proves that what a handoff reserved is taken,
-// waited for and declined by nobody but those who may (design §5): one fault,
-// one finding.
+// waited for and declined by nobody but those who may (docs/design/leases.md):
+// one fault, one finding.
 func TestReservationsAreRespected(t *testing.T) {
 	for name, c := range map[string]illegal{
 		"a claim of what is reserved for another": {audit.RuleReserved, func(h *history) (events.Stream, uint64) {

@@ -104,7 +104,8 @@ func (a *Auditor) claimed(rec events.Recorded, e events.LeaseClaimed) {
 }
 
 // entitled judges the right to a claim: the lease was free, or the claim proves
-// that the tenure it takes over had lapsed or its holder was dead (design §3).
+// that the tenure it takes over had lapsed or its holder was dead
+// (docs/design/leases.md).
 func (a *Auditor) entitled(l *lease, e events.LeaseClaimed) {
 	s := l.state
 	if s.Status == aggregates.LeaseFree {

@@ -44,8 +44,8 @@ func (a *Auditor) rests(rule Rule, c claimOf) (tenure, bool) {
 func (a *Auditor) completed(rec events.Recorded, e events.TurnCompleted) {
 	t, found := a.rests(RuleCompletion, claimOf{e.Handle, e.Epoch, e.Owner, rec.Meta})
 	if found && t.ended != 0 && rec.At.UnixNano() > t.ended {
-		// A turn may end after its tenure did (design §4), and stamps of two
-		// streams are two wall clocks: nothing follows from it.
+		// A turn may end after its tenure did (docs/design/leases.md), and
+		// stamps of two streams are two wall clocks: nothing follows from it.
 		a.note(events.SeatLease(e.Handle), NoteLate, "the completion of event %q is stamped after epoch %d of %s had ended", e.EventID, e.Epoch, e.Owner)
 	}
 }

@@ -56,7 +56,8 @@ func (a *Auditor) takesOver(subject string) (m *memory, is bool) {
 	return a.memory(handle), true
 }
 
-// opened judges that a tenure took the memory over: only a later one may (design §4).
+// opened judges that a tenure took the memory over: only a later one may
+// (docs/design/leases.md).
 func (a *Auditor) opened(rec events.Recorded, e events.MemoryOpened) {
 	a.rests(RuleMemory, claimOf{e.Handle, e.Epoch, e.Owner, rec.Meta})
 	m := a.memory(e.Handle)

@@ -7,8 +7,8 @@ import (
 
 // reserved judges a claim of a free lease against the reservation that its
 // release may have made: the successor claims at once, any other node proves that
-// the reservation's time was up (design §5). A saga in the claim is a right that
-// the reservation gave (P2), so it is held to it.
+// the reservation's time was up (docs/design/leases.md). A saga in the claim is a
+// right that the reservation gave (P2), so it is held to it.
 func (a *Auditor) reserved(l *lease, e events.LeaseClaimed) {
 	s, w := l.state, e.Waited
 	switch {

@@ -1,7 +1,8 @@
 // Package backup copies all streams of a running fleet as they were at one instant, and restores such a copy.
 //
 // A backup is a gzipped export (see package audit) with a few more facts in its header and the estate's files
-// at its end. Restoring it is like a power cut at that instant, except that epochs never repeat. See ADR 0060.
+// at its end. Restoring it is like a power cut at that instant, except that epochs never repeat. See
+// docs/design/history.md.
 //
 // Start reading at create.go, then restore.go. schedule.go takes backups regularly, and sequel.go adds to a restore
 // what the archive knows.

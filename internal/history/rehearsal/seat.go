@@ -1,4 +1,4 @@
-// Package rehearsal runs the turns of a model seat under a draft of the company, without their effects (ADR 0122). Read it
+// Package rehearsal runs the turns of a model seat under a draft of the company, without their effects. Read it
 // in this order:
 //
 //   - seat.go: one turn is played with the code that runs a live one, on a memory and on jobs that stay in RAM.
@@ -9,6 +9,17 @@
 //   - draft.go: what a draft changes.
 //   - plan.go: which turns are chosen, and what they cost.
 //   - service.go: a node runs the rehearsals of the seats that it holds.
+//
+// A rehearsal has parts that cannot write, so a new effect of live turns is missing here unless somebody adds
+// it. With a flag on the live worker instead, one forgotten check would refund an order. It runs on the seat's
+// holder, which alone has the memory, the servers and the model's key. The request is rebuilt, because
+// recording each one whole would grow with the square of a conversation, and would keep what is forgotten
+// later. A job erases its context when it ends, so a turn that continued one is rebuilt from the turn that
+// paused.
+//
+// Nothing is stored, so there is nothing to erase, back up or hand over. The API polls the holder, since a
+// question that waited there would take one of the bus's few places. Rehearsals set room aside in the budget
+// for their requests under way, or many at once could use up a cap and stop the live seat.
 package rehearsal
 
 import (

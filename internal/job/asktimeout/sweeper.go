@@ -1,5 +1,11 @@
 // Package asktimeout fails the questions between seats that have waited too long for an answer. It is part of the
-// maintenance duty; see ADR 0055.
+// maintenance duty.
+//
+// Only a seat's holder may settle mail, so the holder parks the question, or the duty borrows the lease of a seat
+// without one. Otherwise the seat could act on a question whose asker was told that it had failed. Time does not
+// count while the seat reports a job, a cap or a usage limit; by its age alone, a question behind a long job
+// would fail just as the seat becomes free. The time is counted in memory, because a stored timer would add
+// writes to every question for the few that time out.
 package asktimeout
 
 import (

@@ -28,7 +28,7 @@ const (
 )
 
 // A placer launches the queued jobs of a seat, oldest first: it reserves a slot, records the launch, and starts it. Only
-// the tenure that has recorded a launch starts it, and only on the recorded node. See ADR 0130.
+// the tenure that has recorded a launch starts it, and only on the recorded node. See docs/design/jobs.md.
 type placer struct {
 	*Launcher
 	skipped  map[string]skippedNode

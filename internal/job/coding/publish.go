@@ -37,7 +37,7 @@ var (
 )
 
 // A publisher makes one try at pushing the work of a launch and opening its pull request. It starts from the record and the
-// branch as they are, so any holder can continue after any step. See ADR 0131.
+// branch as they are, so any holder can continue after any step. See docs/design/jobs.md.
 //
 // Only a recorded commit is pushed, and only onto its recorded predecessor. So a former holder's late push overwrites nothing.
 type publisher struct {

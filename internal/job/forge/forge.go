@@ -2,6 +2,9 @@
 //
 // A token goes only to the repository's host and its API. A list is whole, or an error. After a rate limit, all requests
 // with that secret fail at once until the limit has passed. All methods may be called from several goroutines.
+//
+// The forges' own libraries have different types for the few requests that are needed, and would still leave the cache,
+// the limits on sizes, App tokens and Gitea's paging to this package.
 package forge
 
 import (

@@ -110,7 +110,7 @@ func (a *attempt) createInTurn(ctx context.Context, j job.Record) error {
 }
 
 // keepContext stores a continuation for the answer to the turn's question. The question is already sent, but the
-// seat does not work on the answer before this turn has ended (ADR 0038).
+// seat does not work on the answer before this turn has ended (docs/design/turns.md).
 func (a *attempt) keepContext(ctx context.Context, e turn.TurnEnd) error {
 	answer := e.Completion.Next
 	j, err := a.record(job.Record{Key: events.RowKey(answer), Kind: events.JobContinuation, State: events.JobWaiting, Awaits: answer}, e)

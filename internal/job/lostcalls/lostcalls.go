@@ -1,4 +1,4 @@
-// Package lostcalls tells a restored fleet of the calls that were made after its backup (ADR 0139).
+// Package lostcalls tells a restored fleet of the calls that were made after its backup (docs/design/history.md).
 //
 // A restore takes them from the archive and stores them for each seat. A turn on the same work then gets them as the calls
 // of an earlier attempt. They never change after the restore. Of arguments and ids of mail they have only keyed digests, so an

@@ -1,10 +1,10 @@
-// Package clock is the only place where a lease's time is read (design §3).
+// Package clock is the only place where a lease's time is read (docs/design/leases.md).
 //
 // A holder must stop before another node takes over. So the holder counts the largest
 // of three clocks, and the taker the smaller of two: if a clock stops or runs on during
 // a suspend, the holder stops early and the taker starts late. It does not see a virtual
 // machine that was paused and resumed by its host: no clock in the machine
-// shows that. What such a pause may do is limited by the log (design §4).
+// shows that. What such a pause may do is limited by the log (docs/design/leases.md).
 //
 // Wall time is not here on purpose: it can be set.
 //

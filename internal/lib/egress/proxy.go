@@ -1,7 +1,17 @@
 // Package egress is the HTTP proxy through which a program with a network of its own reaches the hosts that its role lists.
 //
 // The proxy runs outside that network, and accepts on listeners inside it. So it needs no credentials, and no other
-// program can use it. It does not look into tunnels. See ADR 0114.
+// program can use it. It does not look into tunnels.
+//
+// Opening TLS would need an authority that every client trusts, and would show the node each key. Packet filters or a
+// network stack in user space would need root or another program, and know addresses but not names. Unix sockets are hidden
+// instead of forbidden, since programs use them among their own processes.
+//
+// Each listed local port gets a listener of its own, because many clients never ask a proxy for localhost. Other local
+// ports go to the proxy, which refuses and records them, except in a sandbox, whose tests start servers of their own. The
+// fence is the tenure's and not the turn's: a kept program has many turns, and an agent asks its model once more after its
+// last call. The refusals of a multiplexed program are only logged, since a connection names no turn, and one customer's
+// record must not show another's hosts.
 package egress
 
 import (

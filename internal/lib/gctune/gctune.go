@@ -3,6 +3,9 @@
 // Go collects when the heap has doubled. A node's live heap is small and a turn leaves much garbage, so a busy node would
 // collect several times a second. Run gives it a fixed amount of further room. A quiet process gets none, and so needs no
 // more memory than without it.
+//
+// A fixed GOGC=200 would cost much memory for little gain. A large unused allocation would let an idle node fill the room
+// with garbage too, and would count against GOMEMLIMIT.
 package gctune
 
 import (

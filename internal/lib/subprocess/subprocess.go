@@ -6,6 +6,18 @@
 //
 // Its guarantees need Linux: parent-death signals, child subreapers, pidfds. A program that changes its
 // user id may be beyond this process's right to signal it, which ends as ErrAlive.
+//
+// Simpler ways do not give that proof. A parent-death signal needs a locked thread for each program and
+// reaches only that program, and a killed node runs no handler. One setsid leaves a process group. A search
+// for a mark in each process's environment cannot read a program that became root. A control group for each
+// turn needs rights that a normal user lacks. One keeper for all programs could not tell their orphans apart,
+// and its loss would end every turn. A keeper stays while a process resists, because only a subreaper can
+// tell what that process starts meanwhile.
+//
+// A keeper is this whole binary, since go install could not build a smaller one to embed. Starting it is
+// slow, so keepers are reused once they have no child left. A reused keeper cannot carry a run's mark, so the
+// node writes the run's file before the program starts. Without Linux, the keeper ends only the program's
+// group and session. The build tag tenure_portable selects that keeper on Linux, so that it can be tested.
 package subprocess
 
 import (

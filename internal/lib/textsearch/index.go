@@ -1,6 +1,12 @@
 // Package textsearch searches the rows of a seat's memory without any model: by words and their
 // forms, related words, names and dates. Where a model has made vectors, they join in. Hits that
 // match little of the query are returned too, and marked as weak.
+//
+// A missed fact costs an agent more than an unrelated hit, and ordinary questions cover little of any row.
+// The language of a text is not detected, because notes and questions are too short, and a wrong guess loses
+// exact matches. Trigrams index only the vocabulary, since those of every row would multiply the index. The
+// proximity of words is not scored, because it gained little on some sets of questions and lost on others.
+// Change weights and word lists only with figures on held-out questions.
 package textsearch
 
 import (

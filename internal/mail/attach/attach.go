@@ -1,4 +1,5 @@
-// Package attach stores the files that come with mail, and reads them for the mail's turn. See ADR 0089.
+// Package attach stores the files that come with mail, and reads them for the mail's turn. See
+// docs/design/channels.md.
 package attach
 
 import (

@@ -1,8 +1,20 @@
 // Package conversation says who is talking to which seat, and how far that is. It joins completed turns, which a node's
-// views have, with the records of older ones and with the work that is still open. See ADR 0101 and 0117.
+// views have, with the records of older ones and with the work that is still open.
 //
 // Start reading at find.go. The index that orders and searches conversations is in index.go: follow.go feeds it,
 // journal.go keeps its entries in files, and erase.go removes a customer from them.
+//
+// No event says that a conversation began or what its state is, so the state is worked out for each request. The index
+// is kept only by nodes that serve the API, and costs a turn no write. A search reads flat files and looks for each
+// word as a part of the text, which works alike for an order number and for Chinese. An erasure rewrites the files that
+// name the customer, since building the index anew would read gigabytes. These ways were rejected:
+//
+//   - An inverted index in Badger, or in the views. Parts of words need a row for every few characters, Badger keeps
+//     deleted bytes for an unbounded time, and digests of names can be guessed.
+//   - Package textsearch. It holds all words in memory and stems them, so it finds no part of an id or an address.
+//   - Bloom filters of the text. Numbers make many false hits, and each would cost a read from the broker.
+//   - Following only TURNS. Records can be turned off, and come later than the completion.
+//   - Asking the holders. They know only the seats that run, and one page would merge thousands of answers.
 package conversation
 
 import (

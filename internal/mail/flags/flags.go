@@ -1,4 +1,4 @@
-// Package flags keeps what visitors and operators think of an agent's replies. See ADR 0123.
+// Package flags keeps what visitors and operators think of an agent's replies.
 //
 // Flags are messages of the stream CHATS, which drops each 30 days after it was set:
 //
@@ -7,6 +7,13 @@
 //
 // CONVERSATION and MAIL are digests. The newest message of a subject counts, and its writer erases the older ones.
 // Package erasure reads these messages too, to find those of a customer.
+//
+// A note may name a customer, so it cannot be in FLEET or WORK, which allow no deletion. CHATS already expires,
+// erases single messages and is backed up, so a stream of its own would gain nothing. The turn's record would not
+// do, since only the holder writes it, and a seat may keep none. Marks and notes have separate subjects, so that a
+// visitor cannot push out a note. A flag names its senders, so that an erasure finds it after the record has
+// expired. After each write, the writer checks that the reply still exists, in case an erasure has ended
+// meanwhile.
 package flags
 
 import (

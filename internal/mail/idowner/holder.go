@@ -60,7 +60,8 @@ func (x *Holder) ParkedOwner(ctx context.Context, handle string, epoch uint64, i
 	return x.Records.ParkedOwner(ctx, handle, id, before)
 }
 
-// end returns the position of a seat's newest record in DEAD. Most mail costs no question to the leader (ADR 0034).
+// end returns the position of a seat's newest record in DEAD. Most mail costs no question to the leader
+// (docs/design/turns.md).
 func (x *Holder) end(ctx context.Context, handle string, epoch uint64) (uint64, error) {
 	parks := x.Parks() // before the leader is asked, so that a record written meanwhile voids the answer
 	stored, _ := x.ends.Load(handle)

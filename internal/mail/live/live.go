@@ -4,6 +4,11 @@
 // mail, and repeats that each second; meanwhile the holder pushes what is new. Each reader has only a position in its
 // node's copy, so a slow one costs nothing and delays nobody. Every message may be lost or repeated: the next
 // question repairs it.
+//
+// So a turn that nobody watches sends nothing. A subject for each mail would need a broadcast of every turn, and a
+// second path for callers who join late. Long polls would each take one of the holder's few places for questions. The
+// stream TURNS would cost a flush for each token, and keep text that was discarded. The holder keeps back a word that
+// begins like a secret, whatever follows, so that a stall confirms no longer guess.
 package live
 
 import (

@@ -1,6 +1,6 @@
 // Package steps keeps the record of turns: what each attempt read, asked, called and answered. It writes the stream
 // TURNS, reads it on demand, and trims it. Nothing's safety rests on the record, so it never fails a turn, and it
-// delays one only for a bounded time. See ADR 0078.
+// delays one only for a bounded time. See docs/design/turns.md.
 package steps
 
 import (

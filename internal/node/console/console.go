@@ -3,6 +3,13 @@
 // The pages hold no data. They read the public API, for which a browser signs in with
 // `tenure open`. Their sources are in ui/, and `make web` builds them into dist/, which is
 // committed: go install has no Node.
+//
+// Visible pages poll. A subscription to turns would not replace that, since the pages also show inboxes, jobs
+// and logs. Markdown is turned into elements, and never into HTML text. Charts are HTML, so that each bar has
+// a name and can take the keyboard's focus.
+//
+// The company's editor has no rules of its own: it asks for a dry run whenever typing pauses. It runs in a
+// shadow root with constructed style sheets, so the content security policy needs no exception.
 package console
 
 import (

@@ -84,7 +84,7 @@ var (
 	// Go files count for their help texts and templates.
 	textExtensions = []string{".md", ".yaml", ".yml", ".json", ".txt", ".tmpl", ".sh", ".py", ".ts", ".mts", ".mjs", ".tsx", ".go"}
 	// These record the past, or are not written by us.
-	skipped = []string{"CHANGELOG.md", "adr", "testdata", "node_modules", "dist", "data", "bin", ".git", ".cache", ".venv"}
+	skipped = []string{"CHANGELOG.md", "testdata", "node_modules", "dist", "data", "bin", ".git", ".cache", ".venv"}
 )
 
 // retiredNames lists the places in a source tree that name a model which is not current.

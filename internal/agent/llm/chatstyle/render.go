@@ -3,7 +3,21 @@
 //
 // Histories and jobs store a conversation in one form for every style. In that form a user's message is a line of JSON, or a
 // remark of the node, so what a sender wrote is always a value inside JSON. Render reads that form, and what it returns is
-// sent but never stored. So no text is ever parsed a second time (ADR 0118).
+// sent but never stored. So no text is ever parsed a second time.
+//
+// One form also means that the style can change while a conversation is open, and that shortening, scopes and erasure exist
+// once. A form for each style would have to be read for as long as any backup lasts. The texts with which a held call is
+// stored are part of that form, since Render recognizes them. A job's outcome becomes the result of the call that waited.
+// The resumed turn's memories replace the earlier ones, so that a forgotten one does not return.
+//
+// What the node adds to a message is in lines that begin with "Context:", and that label is escaped in all text from
+// outside. So a stranger cannot forge the node's words, although only rules and approvals stop a model from obeying her.
+// These ways were rejected:
+//
+//   - System messages between the turns. Anthropic has only one, and many chat templates refuse a second.
+//   - A random delimiter. A new one for each request defeats the cache, and a fixed one leaks when the model repeats it.
+//   - Quoting the sender's whole text. Models are trained on bare messages, and copy addresses, code and names from them.
+//   - A warning to distrust what the model reads. It made a small model answer worse.
 package chatstyle
 
 import (

@@ -8,6 +8,11 @@
 //
 // The provider gets only the parts of a request that allowed.go lists. So the command cannot have it run a tool, fetch
 // an address or read what the account stores, and cannot choose a dearer service, or a model outside the role's list.
+//
+// A list of what may not pass would miss each new tool or surcharge of a provider. Tools and tiers are removed, since
+// agents send them unasked. Input is refused instead, since removing it would change the question. A request for a model
+// outside the role's list goes to the first one, because a refusal would break agents that ask a second model for small
+// tasks. Prices come from the role, since a table of them here would go stale.
 package modelproxy
 
 import (

@@ -1,5 +1,17 @@
 // Package provider gets a role's requests to its language models. It finds each provider's address and key, bounds the
 // node's requests to it, and turns to a role's fallbacks while a model is unavailable.
+//
+// The model is chosen for each request, below the turn, so a fallback repeats no call and spends no attempt. A turn
+// stays with the model that answered last, which has its cache and its reasoning. If a model declines a request, one
+// other is asked, since filters also stop harmless mail; asking all would shop around for one that does not decline. A
+// full queue is no reason to fall back, or a short wait for a free local model would become a bill.
+//
+// Each node has its own circuit breaker for each model. Sharing them would cost a write for each request, to save one
+// failed request for each node. An open breaker only changes the order of the models. A declined request does not
+// count against it, and nor does a rate limit on a large one, since a stranger can cause both.
+//
+// A node needs the keys of all of a role's models to take its seat. Otherwise a missing key would be noticed only
+// during an outage.
 package provider
 
 import (

@@ -2,6 +2,14 @@
 // agents. Starting and ending the agent's process is left to the caller.
 //
 // A Client is used from one goroutine, and calls its Observer from that goroutine only.
+//
+// An agent's process lives for one turn. Codex keeps a session's first token, and a session's files cannot be stored
+// or rolled back under a running agent. With one process for a seat, OpenCode would give the newest token to all its
+// sessions, so one customer's turn would call tools as another's.
+//
+// The protocol expects a person who grants permissions. Here, calls of the seat's tools are allowed, since the
+// gateway checks them, and others only if runner.permit lists their kind. A request cannot become a job for a person,
+// because the process would have to outlive the turn, and could not follow the seat.
 package acp
 
 import (

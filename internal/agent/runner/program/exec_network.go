@@ -16,7 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
-// Egress gives a confined program a network of its own, with an HTTP proxy as its only way out (ADR 0114).
+// Egress gives a confined program a network of its own, with an HTTP proxy as its only way out.
 type Egress struct {
 	Hosts []string // that the proxy allows, as a role's `network` lists them
 	// Fence returns an error once the tenure may not act any more; nil: it always may. It is not the fence of a turn,

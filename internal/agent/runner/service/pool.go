@@ -1,5 +1,17 @@
 // Package service has a node's WebSocket connections to the agents that teams deploy themselves. It carries lines, and
-// leaves their meaning to package program. See ADR 0129.
+// leaves their meaning to package program.
+//
+// The holder opens one connection for each running turn. It is the attempt's only way to call a tool, so closing it
+// fences the service. If a service called back instead, every node would need a listener that services can reach. With
+// one connection for all turns, a load balancer would send them all to one machine.
+//
+//   - keep_alive bounds a connection's age and not its idle time, or a busy seat would never leave an old copy of the
+//     service.
+//   - A broken connection is never retried within its attempt, because the service may have acted.
+//   - A call that an earlier attempt may have made needs confirm_call. The node does not see a service's model, and so
+//     cannot tell whether a repeat was written after the refusal was read.
+//   - A service states its version in a field of any line, because a call for that would cost each turn a round trip.
+//     An approved call is attested with the version that asked for it, since no agent runs when it is made.
 package service
 
 import (

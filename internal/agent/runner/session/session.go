@@ -1,8 +1,18 @@
 // Package session keeps a coding agent's session, and the folder it works in, from one turn of a conversation to the
-// next, on any node. See ADR 0082.
+// next, on any node.
 //
 // Each attempt calls Manager.Begin, Session.Open before its agent starts, Session.Commit if it completed or suspended,
 // and Session.Close. Open undoes whatever an attempt did without Commit.
+//
+// A stored session is a list of layers, each with what one turn changed. One blob for each file would cost a
+// repository thousands of writes, and store a transcript again in each turn. Sessions share no blobs, or erasing one
+// would need reference counts.
+//
+// The list is written before the completion, and keeps the previous version for a turn that runs again. The completion
+// itself cannot commit a session, because the ledger expires, and some turns have no record there. The node's folder
+// is only a cache. It is not the agent's usual home, where agents also keep databases and logs that all scopes would
+// share. If an agent rejects a session, the attempt runs again with a new one, which replaces the old one only if it
+// succeeds.
 package session
 
 import (

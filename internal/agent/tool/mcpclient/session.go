@@ -6,7 +6,16 @@
 //   - any other error: it may have been.
 //
 // One request's failure never decides another's outcome, and JSON is passed on undecoded. The client of the MCP SDK
-// gives neither guarantee (ADR 0042). A Session may be used from several goroutines.
+// gives neither guarantee. A Session may be used from several goroutines.
+//
+// That client fails a whole session when one request gets an HTTP error, so a payment under way would look as if it
+// had never arrived. It also repeats some calls, and decodes numbers as floats. A wrapper would have to read every
+// response before the SDK does, which is most of a client. A session for each call would lose the state that
+// servers keep.
+//
+// A request counts as refused only if it was never handed over, no byte of its body was read, or it got a 4xx
+// status that proxies do not send after forwarding. Redirects with 307 and 308 are followed, because they say that
+// the request was not handled.
 package mcpclient
 
 import (

@@ -1,5 +1,5 @@
-// Package rules decides what the rules and bindings of a role do to a call (ADR 0112). It reads no clock and no log, so a
-// node and an audit come to the same verdict.
+// Package rules decides what the rules and bindings of a role do to a call (docs/design/agents.md). It reads no clock and
+// no log, so a node and an audit come to the same verdict.
 package rules
 
 import (

@@ -10,6 +10,14 @@
 //   - catalog.go, names.go, resources.go: the tools that agents are offered.
 //   - call.go, result.go: a call, which is executed at most once, and its result.
 //   - rest.go: the tools and calls of a REST API.
+//
+// A request to an MCP server is sent again only if the server has refused it for an expired session or token.
+// The OAuth token endpoint is never discovered, since the server could then choose where the client secret
+// goes.
+//
+// The idempotency key of a REST call is random. One that was derived from the work would make an API ignore a
+// call that the agent repeats on purpose, and the record of calls already guards against a repeat after a
+// crash.
 package toolserver
 
 import (

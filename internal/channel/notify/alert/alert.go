@@ -1,4 +1,5 @@
-// Package alert tells people when something in the fleet needs them, and when that is over. See ADR 0095.
+// Package alert tells people when something in the fleet needs them, and when that is over. See
+// docs/design/channels.md.
 //
 // Observe reads the conditions, Decide turns their changes into messages, and Duty stores each message before it
 // posts it.

@@ -1,4 +1,4 @@
-// Package archiver is the duty that copies FLEET into the archive (ADR 0127).
+// Package archiver is the duty that copies FLEET into the archive (docs/design/history.md).
 //
 // It creates a segment, records that in the event log with a seal, and then purges the calls and seals that the
 // segment has. Its invariants are:

@@ -1,6 +1,6 @@
-// Package blocklist knows the senders whose mail is dropped (ADR 0116). The event log names them only by a digest under
-// the key of erasures, so a block holds nothing to erase. Each way in asks Has before it stores or counts anything, and
-// a seat's holder asks again before a turn.
+// Package blocklist knows the senders whose mail is dropped (docs/design/history.md). The event log names them only by
+// a digest under the key of erasures, so a block holds nothing to erase. Each way in asks Has before it stores or
+// counts anything, and a seat's holder asks again before a turn.
 package blocklist
 
 import (

@@ -1,5 +1,5 @@
-// Package dossier writes what the fleet stores about one sender as a zip archive (ADR 0116). It holds one batch of
-// messages or one file in memory at a time.
+// Package dossier writes what the fleet stores about one sender as a zip archive (docs/design/history.md). It
+// holds one batch of messages or one file in memory at a time.
 //
 // The archive has records.json, the sender's files below files/, and summary.json.
 package dossier

@@ -1,4 +1,4 @@
-// Package eraser carries out erasures of customers (ADR 0099). Read it in this order:
+// Package eraser carries out erasures of customers (docs/design/history.md). Read it in this order:
 //
 //   - eraser.go: a request begins a saga, and a loop on every node follows the sagas and drives its own.
 //   - ledger.go: what every node knows of all erasures.

@@ -1,5 +1,5 @@
-// Package finder decides what belongs to a customer who is to be erased (ADR 0099). Package eraser carries it out.
-// A search works on traces and their links, which trace.go defines.
+// Package finder decides what belongs to a customer who is to be erased (docs/design/history.md). Package eraser
+// carries it out. A search works on traces and their links, which trace.go defines.
 package finder
 
 import (

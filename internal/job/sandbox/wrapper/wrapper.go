@@ -5,6 +5,17 @@
 //
 // The wrapper runs inside the sandbox, because git runs programs that a tree's settings name. So it guards against a command's
 // mistakes, and not against its intent. The holder trusts nothing that it writes.
+//
+// "git add --all" would not follow that rule: it takes conflict markers for a resolution, and turns a nested repository into
+// a link to nothing. Refusing uncommitted work would not do either, since many agents never commit. And the holder cannot
+// check the work alone, because it sees neither the index's conflicts nor the files that were not added. So the wrapper
+// builds the commit in an index of its own, where the command's locks do not matter and a failed try changes nothing. It
+// compares bytes and not timestamps, because a merge rewrites files that the command never opened.
+//
+// A checkpoint follows the same rules, and leaves the command's repository untouched. It keeps the index, the stash and each
+// branch apart, or an abandoned attempt would be pushed later. None is made during a conflict or a rebase, because restored
+// markers would look like finished work. A launch that has changed nothing makes none, and so cannot replace an earlier
+// launch's.
 package wrapper
 
 import (
