@@ -179,7 +179,8 @@ func TestLaunchesCountOnce(t *testing.T) {
 
 func TestOnlyModelsLoopsAreStoppedByDefault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m, sent := start(t), map[string]int{}
+		m := start(t)
+		sent := map[string]int{}
 		send := m.Guard(func(_ context.Context, mail events.Mail) error { sent[mail.Source]++; return nil })
 		for hop := 1; hop <= 210; hop++ {
 			for _, seat := range []string{"program", "desk", "desk"} { // the last is a rerun

@@ -131,7 +131,8 @@ func (r *rig) boot() *node { return r.bootWith(r.t.Context(), r.store) }
 func (r *rig) bootWith(ctx context.Context, store func(context.Context, events.Mail) (uint64, error)) *node {
 	n := &node{rig: r, conn: r.broker.Peer(), store: store, calls: make(chan net.Conn)}
 	n.ctx, n.stop = context.WithCancel(ctx)
-	n.chats, n.flags = &webchat.Store{Broker: n.conn}, &flags.Store{Broker: n.conn}
+	n.chats = &webchat.Store{Broker: n.conn}
+	n.flags = &flags.Store{Broker: n.conn}
 	if r.deaf {
 		n.chats.Broker = deafStore{n.conn}
 	}

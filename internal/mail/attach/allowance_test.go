@@ -47,7 +47,8 @@ func TestFilesToWhichNoAllowanceAppliesAreStored(t *testing.T) {
 		"a store without a limit": {"sender:desk:bob", nil, refuse},
 		"nobody to ask":           {"sender:desk:bob", limit, nil},
 	} {
-		s, mail := newStore(t), newMail("m")
+		s := newStore(t)
+		mail := newMail("m")
 		s.Blobs.Limit, s.Allowance, mail.Baggage.Party = c.limit, c.allowance, c.party
 		if why := add(t, s, &mail, "a.txt", "", strings.NewReader("x")).LeftOut; why != "" {
 			t.Errorf("%s: %s", name, why)

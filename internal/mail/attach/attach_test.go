@@ -65,7 +65,9 @@ type endless struct{ read int }
 func (e *endless) Read(b []byte) (int, error) { e.read += len(b); return len(b), nil }
 
 func TestLimits(t *testing.T) {
-	s, mail, source := newStore(t), newMail("m"), &endless{}
+	s := newStore(t)
+	mail := newMail("m")
+	source := &endless{}
 	if a := add(t, s, &mail, "endless", "", source); a.LeftOut != attach.TooLarge || source.read > attach.MaxBytes+1 {
 		t.Errorf("after %d bytes: %+v", source.read, a)
 	}
@@ -98,7 +100,9 @@ func TestLimits(t *testing.T) {
 
 // A sender on NATS writes the list itself.
 func TestAListReachesNoFileOfOtherMail(t *testing.T) {
-	s, adas, bobs := newStore(t), newMail("ada's"), newMail("bob's")
+	s := newStore(t)
+	adas := newMail("ada's")
+	bobs := newMail("bob's")
 	file := add(t, s, &adas, "a.txt", "", strings.NewReader("secret"))
 	if data, err := s.Read(t.Context(), "desk", delivered(t, adas).Attachments[0]); string(data) != "secret" || file.Scope != "sender:web:ada" {
 		t.Fatalf("in scope %q, its own mail reads %q, %v", file.Scope, data, err)
@@ -161,7 +165,8 @@ func TestOnlyReadDelaysAFilesExpiry(t *testing.T) {
 		expired int
 	}{"Read": {(*attach.Store).Read, 0}, "Peek": {(*attach.Store).Peek, 1}} {
 		synctest.Test(t, func(t *testing.T) {
-			s, mail := newStore(t), newMail("m")
+			s := newStore(t)
+			mail := newMail("m")
 			add(t, s, &mail, "a.txt", "", strings.NewReader("a"))
 			<-time.After(2 * time.Hour)
 			if data, err := c.read(s, t.Context(), "desk", delivered(t, mail).Attachments[0]); string(data) != "a" {

@@ -28,7 +28,9 @@ func TestErrorsNameNoFile(t *testing.T) {
 }
 
 func TestALinkInANameIsRemovedAndScreened(t *testing.T) {
-	s, mail, name := newStore(t), newMail("m"), string(links.New("ada"))+".pdf"
+	s := newStore(t)
+	mail := newMail("m")
+	name := string(links.New("ada")) + ".pdf"
 	var screened []string
 	var failure error
 	s.Screen = func(_ context.Context, data []byte) ([]byte, error) {

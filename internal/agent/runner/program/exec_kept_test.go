@@ -207,7 +207,7 @@ func TestKeptTurnHasItsTraceParent(t *testing.T) {
 	req := runnertest.Request()
 	for i := range 2 {
 		req.Baggage.TraceParent = fmt.Sprintf("00-%032x-%016x-01", i+1, 1)
-		if reply, err := k.Run(t.Context(), req, runnertest.Calls{}); !strings.Contains(string(reply.JSON), `"traceparent":"`+req.Baggage.TraceParent) {
+		if reply, err := k.Run(t.Context(), req, runnertest.Calls{}); err != nil || !strings.Contains(string(reply.JSON), `"traceparent":"`+req.Baggage.TraceParent) {
 			t.Errorf("got %s, %v", reply.JSON, err)
 		}
 	}
