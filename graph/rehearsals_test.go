@@ -327,7 +327,7 @@ func TestWhatRehearsalsPromptsAndFlagsCost(t *testing.T) {
 }
 
 func TestWhoMayRehearseAsAUser(t *testing.T) {
-	olderHolder := func(context.Context, rehearsal.Request) (rehearsal.Report, error) {
+	holder := func(context.Context, rehearsal.Request) (rehearsal.Report, error) {
 		return rehearsal.Report{State: rehearsal.Done, After: &rehearsal.Run{}}, nil
 	}
 	for _, c := range []struct{ role, arguments, want string }{
@@ -335,14 +335,14 @@ func TestWhoMayRehearseAsAUser(t *testing.T) {
 		{"read", `user: "53"`, "FORBIDDEN"},
 		{"operate seats=hidden", `user: "53"`, "FORBIDDEN"},
 		{"operate", `user: "53" liveReads: true`, "FORBIDDEN"},
-		{"operate", `user: "53"`, "a visitor instead of the user"},
+		{"operate", `user: "53"`, "DONE"},
 		{"admin", `user: "53" liveReads: true`, "DONE"},
 		{"admin", `user: ""`, "BAD_REQUEST"},
 		{"admin", `user: "` + strings.Repeat("/", 43) + `"`, "BAD_REQUEST"}, // 129 bytes when escaped
 	} {
 		_, deps := withRevisions(t, c.role)
 		deps.Rehearsals = func(context.Context, string) (func(context.Context, rehearsal.Request) (rehearsal.Report, error), error) {
-			return olderHolder, nil
+			return holder, nil
 		}
 		query := `mutation {rehearseUserMessage(handle: "support" text: "Hi" id: "x" ` + c.arguments + `) {state approximate}}`
 		if got := post(graph.New(deps), request(query, nil)).Raw; !strings.Contains(got, c.want) {

@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
@@ -237,6 +239,7 @@ func contractFollowRecreated(t *testing.T, f fleet) {
 // and the newest one below a position is found.
 func contractIdentity(t *testing.T, f fleet) {
 	store := f.stores[0]
+	leveltest.Found(t, store, level.Base) // some later streams keep only their newest marker
 	marks := broker.Marker{Store: store, Source: "n1:0123abcd"}
 	first, err := marks.Mark(t.Context())
 	if err != nil {

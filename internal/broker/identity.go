@@ -31,7 +31,7 @@ type Marker struct {
 	Source events.Incarnation // who writes them
 }
 
-// Mark marks every stream once: at boot, before anything is read or written.
+// Mark creates the missing streams of the fleet's level, and marks every stream once: at boot, before anything is read.
 // FLEET comes first: the sooner after a restore it is marked, the fewer positions are
 // below its marker. It returns the new identities.
 func (k Marker) Mark(ctx context.Context) (map[events.Stream]events.StreamIdentity, error) {
@@ -39,6 +39,10 @@ func (k Marker) Mark(ctx context.Context) (map[events.Stream]events.StreamIdenti
 	if err != nil {
 		return nil, err
 	}
+	if err := CreateStreams(ctx, k.Store, fleet); err != nil {
+		return nil, err
+	}
+
 	identities := map[events.Stream]events.StreamIdentity{}
 	for _, s := range settingsAt(k.Store.Subjects().Prefix(), fleet) { // FLEET first
 		id, marked, err := k.mark(ctx, s)

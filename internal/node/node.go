@@ -135,9 +135,6 @@ func (n *Node) markLog(ctx context.Context) error {
 		return err
 	}
 
-	if err := insist(ctx, func(ctx context.Context) error { return createStreams(ctx, n.Store) }); err != nil {
-		return err
-	}
 	return insist(ctx, func(ctx context.Context) error { _, err := n.marks().Mark(ctx); return err })
 }
 

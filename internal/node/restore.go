@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
@@ -59,7 +60,7 @@ func BackupStopped(ctx context.Context, cfg nodeconfig.Config, w io.Writer) erro
 	// A fleet without a company counts as at the floor, but an earlier release has not created the streams of that level for it.
 	_, found, err := commands.New(broker.NewLog(store), store.Subjects(), self).Company(ctx)
 	if err == nil && !found {
-		err = createStreams(ctx, store)
+		err = broker.CreateStreams(ctx, store, level.Floor)
 	}
 	if err != nil {
 		return err

@@ -30,15 +30,6 @@ func (n *Node) levelOfStreams(ctx context.Context) (int, error) {
 	return broker.FleetLevel(ctx, n.Store)
 }
 
-// createStreams creates the streams of the fleet's level that are missing.
-func createStreams(ctx context.Context, store broker.Store) error {
-	fleet, err := broker.FleetLevel(ctx, store)
-	if err != nil {
-		return err
-	}
-	return broker.CreateStreams(ctx, store, fleet)
-}
-
 // leveledTools lists the tools that a seat is offered. Built-in ones above the fleet's level refuse their calls.
 func (n *Node) leveledTools(ctx context.Context, handle string) []tool.Tool {
 	c := n.company()

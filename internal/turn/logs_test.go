@@ -119,8 +119,8 @@ func sceneGone(t *testing.T) *seattest.Records {
 		t.Fatal(err)
 	}
 	f.Advance(2 * time.Hour)
-	if c := cursor(t, f); len(c.Open) > 0 {
-		t.Errorf("mail that is gone is still open: %+v", c)
+	if c := cursor(t, f); len(c.Open) != 1 {
+		t.Errorf("mail of the inbox must stay open until an operator gives it up: %+v", c)
 	}
 	return d.log
 }

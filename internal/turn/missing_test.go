@@ -41,7 +41,7 @@ func (c doubtful) Check(ctx context.Context, m *commands.Mailbox) error {
 }
 
 // TestOpenMailThatIsMissingForAWhile: given mail whose turn failed, when the broker says for some minutes that there is
-// none, and at first that the stream's marker is gone, then the seat's other mail runs, and this runs again within a
+// none, and at first that the stream's marker is gone, then an alarm is raised, the seat's other mail runs, and this runs again within a
 // minute after it is back.
 func TestOpenMailThatIsMissingForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -67,11 +67,38 @@ func TestOpenMailThatIsMissingForAWhile(t *testing.T) {
 		}
 		forgets.Store(false)
 		f.Advance(time.Minute + time.Second)
-		if got := a.ids(); !slices.Equal(got, []string{"bad", "good", "bad"}) || d.log.Count("mail_gone") > 0 || d.swaps() > 0 {
+		if got := a.ids(); !slices.Equal(got, []string{"bad", "good", "bad"}) || d.log.Count("mail_gone") != 1 || d.swaps() > 0 {
 			t.Errorf("in the end it has run %q; log:\n%s", got, d.log)
 		}
 		if n := d.log.Count("mail_not_read"); n != 2 { // one is of the marker
 			t.Errorf("%d lines say that the mail was not read; log:\n%s", n, d.log)
+		}
+	})
+}
+
+// Only the inbox counts its mail. Another mailbox cannot tell whether a message is lost, and gives it up after an hour.
+func TestMissingMailOfAnotherMailboxIsGivenUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fleetOf(t)
+		a := &agent{}
+		a.set(failFor("bad", 100))
+		d := reflective(t, f, a)
+		due(t, f, "bad")
+		for len(a.ids()) == 0 {
+			d.beats(1)
+		}
+
+		if err := f.Conn.Stream(events.StreamMail).Purge(t.Context(), f.Subjects.Mail("dev", events.Reflect), 100); err != nil {
+			t.Fatal(err)
+		}
+		d.beats(int(50 * time.Minute / (deskTTL / 3)))
+		if d.log.Count("mail_gone") != 0 {
+			t.Fatalf("it was given up early; log:\n%s", d.log)
+		}
+
+		d.beats(int(time.Hour / (deskTTL / 3)))
+		if d.log.Count("mail_gone") != 1 {
+			t.Errorf("it was not given up once; log:\n%s", d.log)
 		}
 	})
 }

@@ -193,6 +193,7 @@ func TestEstateThatIsOffMakesNoRequests(t *testing.T) {
 		o.document = strings.Replace(o.document, "estate: {}", "# none", 1)
 		o.change = func(g *node.Given) { g.Store = estateWatch{g.Store, &uses} }
 		o.start("a")
+		uses.Store(0) // a start marks every stream
 		o.send("s0", "m")
 		if o.Advance(time.Minute); uses.Load() > 0 || o.attempts("s0", "m") != 1 {
 			t.Errorf("%d uses of ESTATE and VECTORS, and %d turns", uses.Load(), o.attempts("s0", "m"))

@@ -122,7 +122,7 @@ func TestFilesAreFound(t *testing.T) {
 		{Name: "ä.pdf", Type: "application/pdf", Data: []byte("1")},
 		{Name: "my order.pdf", Type: "application/pdf", Data: []byte("2")},
 		{Name: "../€", Type: "application/pdf", Data: []byte("3")},
-		{Name: `a;"b".txt`, Type: "text/plain", Data: []byte("\xe9")},
+		{Name: `a;"b".txt`, Type: "text/plain", Charset: "latin1", Data: []byte("\xe9")},
 		{Name: "message.eml", Type: "message/rfc822", Data: []byte("From: bob@b.example\nContent-Type: text/plain; charset=utf-8\n\ninner")},
 		{Type: "image/png", Data: []byte("logo"), Embedded: true},
 	}}

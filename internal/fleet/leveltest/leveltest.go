@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/companydiff"
 )
 
 const operator events.Incarnation = "op:00000000"
@@ -48,7 +49,7 @@ func raise(ctx context.Context, store broker.Store) error {
 	return err
 }
 
-// Found stores a first revision at any level, as an earlier release would have. Its company is named Acme, and has no roles.
+// Found stores a first revision at any level, as the start of an earlier release would have. Its company is named Acme, and has no roles.
 func Found(tb TB, store broker.Store, at int) {
 	tb.Helper()
 	if err := storeFirst(tb.Context(), store, at); err != nil {
@@ -63,7 +64,7 @@ func storeFirst(ctx context.Context, store broker.Store, at int) error {
 	}
 
 	id := uuid.NewString()
-	meta := events.Meta{ID: id, Command: id, Source: operator, Time: time.Now()}
+	meta := events.Meta{ID: id, Command: id, Source: operator, Time: time.Now(), Actor: companydiff.StartActor + operator.NodeID()}
 	w, err := events.Encode(store.Subjects(), meta, events.CompanyApplied{Revision: 1, Name: "Acme", Digest: digest, Document: packed, Level: at})
 	if err != nil {
 		return err
