@@ -20,7 +20,7 @@ func (a *api) backup(w http.ResponseWriter, r *http.Request) {
 	}
 	// net/http notices a caller who leaves only once the body has ended.
 	_, _ = io.Copy(io.Discard, io.LimitReader(r.Body, small))
-	ctx, leave := a.takePlace(w, r, a.exports)
+	ctx, leave := a.takePlace(r.Context(), w, r, a.exports)
 	if leave == nil {
 		return
 	}

@@ -54,7 +54,7 @@ func (a *api) events(w http.ResponseWriter, r *http.Request) {
 	if want.follow {
 		places, stream = a.followers, a.follow
 	}
-	ctx, leave := a.takePlace(w, r, places)
+	ctx, leave := a.takePlace(r.Context(), w, r, places)
 	if leave == nil {
 		return
 	}

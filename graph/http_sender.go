@@ -29,7 +29,7 @@ func (a *api) exportSender(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, r, err)
 		return
 	}
-	ctx, leave := a.takePlace(w, r, a.exports)
+	ctx, leave := a.takePlace(r.Context(), w, r, a.exports)
 	if leave == nil {
 		return
 	}

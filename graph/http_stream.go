@@ -20,7 +20,7 @@ const mediaStream = "text/event-stream"
 // stream answers a subscription with server-sent events. gqlgen's own transport would wait for slow
 // clients for ever, and loses the error that ends a subscription.
 func (a *api) stream(w http.ResponseWriter, r *http.Request, op *graphql.OperationContext) {
-	ctx, leave := a.takePlace(w, r, a.sockets)
+	ctx, leave := a.takePlace(r.Context(), w, r, a.sockets)
 	if leave == nil {
 		return
 	}

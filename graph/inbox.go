@@ -195,7 +195,7 @@ func (m mutationResolver) ReplayParked(ctx context.Context, handle string, posit
 	if err != nil {
 		return nil, err
 	}
-	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.ReplayParked{handle, chosen})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.ReplayParked{Handle: handle, Positions: chosen})
 }
 
 // DropParked gives parked mail up.
@@ -204,7 +204,7 @@ func (m mutationResolver) DropParked(ctx context.Context, handle string, positio
 	if err != nil {
 		return nil, err
 	}
-	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.DropParked{handle, chosen})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.DropParked{Handle: handle, Positions: chosen})
 }
 
 // DropWaiting drops waiting mail.
@@ -213,7 +213,7 @@ func (m mutationResolver) DropWaiting(ctx context.Context, handle string, positi
 	if err != nil {
 		return nil, err
 	}
-	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.DropWaiting{handle, chosen})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.DropWaiting{Handle: handle, Positions: chosen})
 }
 
 func chosenMail(positions []model.Position) ([]uint64, error) {

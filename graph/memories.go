@@ -321,7 +321,7 @@ func (m mutationResolver) ForgetMemory(ctx context.Context, handle, id string, d
 	if !strings.Contains(id, "-") || len(id) > events.MaxMailID {
 		return nil, bad
 	}
-	result, err := m.onSeat(ctx, handle, asked(reason, dryRun), operation.ForgetMemory{handle, row})
+	result, err := m.onSeat(ctx, handle, asked(reason, dryRun), operation.ForgetMemory{Handle: handle, Row: row})
 	if _, refused := result.(model.Refusal); refused && !knowledge.Tells(row) {
 		return nil, bad
 	}
@@ -330,12 +330,12 @@ func (m mutationResolver) ForgetMemory(ctx context.Context, handle, id string, d
 
 // PinSkill pins a skill, or takes the pin away.
 func (m mutationResolver) PinSkill(ctx context.Context, handle, name string, pinned, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.PinSkill{handle, name, pinned == nil || *pinned})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.PinSkill{Handle: handle, Name: name, Pinned: pinned == nil || *pinned})
 }
 
 // RestoreSkill has a skill offered again.
 func (m mutationResolver) RestoreSkill(ctx context.Context, handle, name string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.RestoreSkill{handle, name})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.RestoreSkill{Handle: handle, Name: name})
 }
 
 // TeachSkill gives a seat a skill.

@@ -20,22 +20,22 @@ func (m mutationResolver) DrainNode(ctx context.Context, id string, deadline *ti
 	if limit < time.Millisecond || limit > maxDrain { // less is no time at all to the node, which then ends a drain
 		return nil, model.Badf("deadline", "%s is not between %s and %s", limit, time.Millisecond, maxDrain)
 	}
-	return m.onNode(ctx, id, asked(reason, dryRun), operation.DrainNode{id, limit})
+	return m.onNode(ctx, id, asked(reason, dryRun), operation.DrainNode{Node: id, Deadline: limit})
 }
 
 // CordonNode makes a node claim nothing.
 func (m mutationResolver) CordonNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onNode(ctx, id, asked(reason, dryRun), operation.CordonNode{id, true})
+	return m.onNode(ctx, id, asked(reason, dryRun), operation.CordonNode{Node: id, On: true})
 }
 
 // UncordonNode lets a node claim again.
 func (m mutationResolver) UncordonNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onNode(ctx, id, asked(reason, dryRun), operation.CordonNode{id, false})
+	return m.onNode(ctx, id, asked(reason, dryRun), operation.CordonNode{Node: id, On: false})
 }
 
 // RemoveNode refuses a node's id from now on.
 func (m mutationResolver) RemoveNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onNode(ctx, id, asked(reason, dryRun), operation.RemoveNode{id})
+	return m.onNode(ctx, id, asked(reason, dryRun), operation.RemoveNode{Node: id})
 }
 
 // MoveSeat hands a seat over to a node.
@@ -43,22 +43,22 @@ func (m mutationResolver) MoveSeat(ctx context.Context, handle, to string, dryRu
 	if err := token("to", to); err != nil {
 		return nil, err
 	}
-	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.MoveSeat{handle, to})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.MoveSeat{Handle: handle, To: to})
 }
 
 // ReleaseSeat makes the holder give a seat back.
 func (m mutationResolver) ReleaseSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.ReleaseSeat{handle})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.ReleaseSeat{Handle: handle})
 }
 
 // FenceSeat ends the holder's renewals.
 func (m mutationResolver) FenceSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.FenceSeat{handle})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.FenceSeat{Handle: handle})
 }
 
 // PauseSeat holds a seat's mail.
 func (m mutationResolver) PauseSeat(ctx context.Context, handle string, stopTurn *bool, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.PauseSeat{handle, is(stopTurn)})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.PauseSeat{Handle: handle, StopTurn: is(stopTurn)})
 }
 
 // StopConversation ends one turn of a seat.
@@ -66,7 +66,7 @@ func (m mutationResolver) StopConversation(ctx context.Context, handle, conversa
 	if err := line("conversation", conversation, maxConversation); err != nil {
 		return nil, err
 	}
-	result, err := m.onSeat(ctx, handle, asked(reason, dryRun), operation.StopConversation{handle, conversation})
+	result, err := m.onSeat(ctx, handle, asked(reason, dryRun), operation.StopConversation{Handle: handle, Conversation: conversation})
 	if e, is := errors.AsType[*model.Error](err); is && e.More["outcome"] == "unknown" {
 		e.Message = "the turn may have been ended; check before you ask again, which would end the conversation's next turn"
 	}
@@ -83,12 +83,12 @@ func (q queryResolver) PausedTurn(ctx context.Context, handle string, position m
 
 // RetireMailbox retires the mailbox of a removed seat.
 func (m mutationResolver) RetireMailbox(ctx context.Context, handle string, now *bool, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.RetireMailbox{handle, is(now)})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.RetireMailbox{Handle: handle, Now: is(now)})
 }
 
 // ResumeSeat ends a pause.
 func (m mutationResolver) ResumeSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error) {
-	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.ResumeSeat{handle})
+	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.ResumeSeat{Handle: handle})
 }
 
 func (m mutationResolver) onNode(ctx context.Context, id string, by operation.Act, op operation.Operation) (model.OperationResult, error) {

@@ -19,14 +19,14 @@ func withStopping(ctx, stop context.Context) context.Context {
 
 // takePlace takes one of the places of q for a request that lasts, and returns its context, which ends when the node
 // stops. If there is no place, it answers the request, and leave is nil.
-func (a *api) takePlace(w http.ResponseWriter, r *http.Request, q *quota) (_ context.Context, leave func()) {
-	release, err := q.enter(r.Context())
+func (a *api) takePlace(ctx context.Context, w http.ResponseWriter, r *http.Request, q *quota) (_ context.Context, leave func()) {
+	release, err := q.enter(ctx)
 	if err != nil {
 		a.fail(w, r, err)
 		return nil, nil
 	}
 
-	ctx, cancel := untilStopping(r.Context())
+	ctx, cancel := untilStopping(ctx)
 
 	return ctx, func() {
 		cancel()

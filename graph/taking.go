@@ -70,7 +70,7 @@ func (m mutationResolver) intervene(ctx context.Context, handle string, in job.I
 			return nil, err
 		}
 	}
-	return m.perform(ctx, asked("", dryRun), operation.Intervene{handle, in})
+	return m.perform(ctx, asked("", dryRun), operation.Intervene{Handle: handle, Intervention: in})
 }
 
 // customerOf returns what the seat's holder may not know of a conversation's customer, or nil if nothing is kept of the

@@ -53,7 +53,7 @@ func (a *api) transcript(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, r, err)
 		return
 	}
-	ctx, leave := a.takePlace(w, r, a.followers)
+	ctx, leave := a.takePlace(r.Context(), w, r, a.followers)
 	if leave == nil {
 		return
 	}

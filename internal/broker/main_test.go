@@ -32,17 +32,6 @@ func pass(d time.Duration) { <-time.After(d) }
 // enough bounds what a test waits for; nothing that works comes near it.
 const enough = 2 * time.Minute
 
-func await[T any](t *testing.T, what string, ch <-chan T) T {
-	t.Helper()
-	select {
-	case v := <-ch:
-		return v
-	case <-time.After(enough):
-		t.Fatalf("%s: did not happen", what)
-		panic("unreachable")
-	}
-}
-
 func inMemory(t *testing.T) *broker.Memory {
 	t.Helper()
 	conn, err := broker.NewMemory(broker.Config{Prefix: natstest.Prefix, LeaseTTL: time.Minute})

@@ -116,7 +116,7 @@ func (c *fencedCalls) outlive(ctx context.Context, t tool.Tool, call events.Outs
 	f := c.outliving.start(ctx, func(ctx context.Context) {
 		defer func() {
 			if p := recover(); p != nil {
-				broke = &runner.PanicError{p, debug.Stack()}
+				broke = &runner.PanicError{Value: p, Stack: debug.Stack()}
 			}
 		}()
 		value, err = c.doRecorded(ctx, t, call, args)

@@ -153,7 +153,7 @@ func (r *rehearsing) rehearseAll(cmd *cobra.Command, turns []rehearsedTurn, para
 			if err != nil {
 				return err
 			}
-			t.Rehearsal = model.Rehearsal(got)
+			t.Rehearsal = got
 			if t.State == model.RehearsalStateStopped {
 				atCap.Store(true)
 			}

@@ -95,7 +95,7 @@ func (l *Launcher) awaitEnd(ctx context.Context, f *following) error {
 	case <-f.done:
 		return nil
 	case <-l.life.Done(): // spawn may never have started it
-		return context.Cause(l.life)
+		return context.Cause(l.life) //nolint:contextcheck // it is only asked why it ended
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

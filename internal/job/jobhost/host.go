@@ -130,9 +130,11 @@ func (h *Host) Warm(context.Context, string) error { return nil }
 // Up implements component.Part. It recovers the seat's jobs (S1). What they owe starts once the seat is established.
 func (h *Host) Up(ctx context.Context, held component.Held) error {
 	s := &seat{Deps: &h.Deps, tenure: held.Tenure, established: held.Established, writes: semaphore.NewWeighted(allWrites)}
-	s.life, s.end = context.WithCancel(context.WithoutCancel(ctx))
+	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	s.life = life
+	s.end = end
 	s.posts = &postOrder{seat: s}
-	s.launcher = coding.NewLauncher(s.life, &s.Coding, s.tenure, launcherSeat{erasures{s.Deps}, s})
+	s.launcher = coding.NewLauncher(life, &s.Coding, s.tenure, launcherSeat{erasures{s.Deps}, s})
 
 	h.mu.Lock()
 	h.seats[s.handle()] = s

@@ -20,12 +20,10 @@ type folder interface {
 	read(buffer []byte, name string, offset, size int) ([]byte, error)
 	// add appends to a file, which it creates if need be. With sync it waits until the whole file is on the disk.
 	add(name string, data []byte, sync bool) error
-	// replace leaves the old content or the new one after a crash. The name of what else it may leave ends in unfinished.
+	// replace leaves the old content or the new one after a crash. The name of what else it may leave ends in durable.Unfinished.
 	replace(name string, data []byte) error
 	remove(name string) error
 }
-
-const unfinished = durable.Unfinished
 
 // onDisk is the path of a directory, which is made when it is first written.
 type onDisk string

@@ -18,7 +18,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/secret"
-	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
@@ -46,7 +45,7 @@ func withRig(t *testing.T, test func(*testing.T, *rig)) {
 		r := &rig{t: t, conn: f.Conn.Peer(), keep: time.Hour, size: 1 << 30, advance: f.Advance}
 		defer r.conn.Close()
 		shell := commands.New(broker.NewLog(r.conn), f.Subjects, owner)
-		leveltest.Raise(t, r.conn)
+		r.conn.Recreate(events.StreamTurns) // without a marker, so that the tests count only steps
 		stream := r.conn.Stream(events.StreamTurns)
 		r.Writer, r.Reader = steps.NewWriter(shell, log), steps.Reader{Stream: stream, Subjects: f.Subjects, Keep: func() time.Duration { return r.keep }}
 		r.Hider = func() func(string) string { return secret.Hide(key) }
