@@ -304,6 +304,7 @@ func (m mutationResolver) ApproveChangedJob(ctx context.Context, id, changes str
 	if mistake != nil {
 		return model.Refusal{Code: string(errcode.BadArguments), Message: mistake.Error()}, nil //nolint:nilerr // a refusal is a result
 	}
+
 	return m.decideJob(ctx, operation.DecideJob{ID: id, Verb: string(job.Change), Text: string(args)}, reason, dryRun)
 }
 

@@ -70,6 +70,7 @@ func (m mutationResolver) intervene(ctx context.Context, handle string, in job.I
 			return nil, err
 		}
 	}
+
 	return m.perform(ctx, asked("", dryRun), operation.Intervene{Handle: handle, Intervention: in})
 }
 

@@ -58,6 +58,7 @@ func applyFleet(rows Rows, r events.Recorded) error {
 	if first == 0 {
 		first = r.Seq
 	}
+
 	return rows.Defer(keyFleetHead, AsOf{Position: r.Seq, At: stamp(r), First: first})
 }
 

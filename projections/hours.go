@@ -22,6 +22,7 @@ func countTurn(rows Rows, c Completion, by int) error {
 	if n += by; n <= 0 {
 		return rows.Delete(key)
 	}
+
 	return rows.Defer(key, n)
 }
 

@@ -218,6 +218,7 @@ func putSeat(rows Rows, before, after Seat) error {
 	sum.Seats += is.Seats - was.Seats
 	sum.Held += is.Held - was.Held
 	sum.Established += is.Established - was.Established
+
 	return rows.Defer(keyCounts, sum)
 }
 

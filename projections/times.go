@@ -56,6 +56,7 @@ func stampTime(rows Rows, r events.Recorded) error {
 		}
 		left = nil
 	}
+
 	return rows.Defer(keyNewTimes, slices.Concat(left, []timeStamp{{At: at, Position: r.Seq}}))
 }
 

@@ -174,6 +174,7 @@ func (f *fleet) bound() int {
 		}
 		excess, share = max(excess, over), max(share, p.Capacity)
 	}
+
 	return (excess+1)/limitFloor.Release + (share+3)/limitFloor.Claim + 4
 }
 

@@ -51,6 +51,7 @@ func validatingNode(t *testing.T) *client.Client {
 		t.Fatal(err)
 	}
 	t.Cleanup(cl.Close)
+
 	return cl
 }
 

@@ -47,6 +47,7 @@ func (r *adapterRig) Run(ctx context.Context, req runner.Request, calls runner.C
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.ended = append(r.ended, mail)
+
 	return runner.Reply{JSON: fmt.Appendf(nil, `{"text":"OneTwo #%d"}`, len(r.ended))}, nil
 }
 

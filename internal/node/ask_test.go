@@ -54,6 +54,7 @@ func (s *shop) Run(ctx context.Context, req runner.Request, calls runner.Calls) 
 	if req.Seat == "store" && s.meanwhile != nil {
 		s.meanwhile(e.ID)
 	}
+
 	return runner.Reply{JSON: json.RawMessage(map[string]string{"store": `"wood for 2"`, "workshop": `"2 boats"`, "sales": `"sold"`}[req.Seat])}, nil
 }
 

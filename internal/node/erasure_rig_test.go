@@ -160,6 +160,7 @@ func (s *sagaShop) Run(ctx context.Context, req runner.Request, calls runner.Cal
 		}
 		call("remember", `{"text":%q}`, "Late: "+rest)
 	}
+
 	return runner.Reply{JSON: fmt.Appendf(nil, `{"text":%q}`, "Re: "+text)}, nil
 }
 

@@ -59,6 +59,7 @@ func (g *gossip) Run(ctx context.Context, req runner.Request, calls runner.Calls
 	case strings.HasPrefix(first.ID, "ask"):
 		_, err = calls.Call(ctx, "3", "ask", fmt.Appendf(nil, `{"to":"depot","question":%q}`, codes[0]))
 	}
+
 	return runner.Reply{JSON: fmt.Appendf(nil, "%q", codes[0])}, err
 }
 

@@ -135,6 +135,7 @@ func (s *noticeShop) Run(ctx context.Context, req runner.Request, calls runner.C
 	} else if data.Text == "Ask" {
 		calls.Call(ctx, "1", "ask", []byte(`{"to":"ada","question":"Which size?"}`))
 	}
+
 	return runner.Reply{JSON: []byte(`{"text":"It arrived broken."}`)}, nil
 }
 

@@ -139,6 +139,7 @@ func (narrator) Run(ctx context.Context, req runner.Request, calls runner.Calls)
 			return runner.Reply{}, context.Cause(ctx)
 		}
 	}
+
 	return runner.Reply{JSON: []byte(`"done"`)}, nil
 }
 

@@ -114,6 +114,7 @@ func (s *userShop) Run(ctx context.Context, req runner.Request, calls runner.Cal
 	case "refund":
 		call("shop__refund", `{}`)
 	}
+
 	return runner.Reply{JSON: []byte(`{"text":"done"}`)}, nil
 }
 

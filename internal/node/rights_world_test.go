@@ -121,6 +121,7 @@ func (w *rightsWorld) Run(ctx context.Context, req runner.Request, calls runner.
 	case "send":
 		calls.Call(ctx, "1", "send", []byte(`{"to":"store","data":1}`))
 	}
+
 	return runner.Reply{JSON: fmt.Appendf(nil, `"re: %s"`, text)}, nil
 }
 

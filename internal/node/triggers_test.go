@@ -140,6 +140,7 @@ func (d *frontDesk) Run(ctx context.Context, req runner.Request, calls runner.Ca
 			return runner.Reply{}, err
 		}
 	}
+
 	return runner.Reply{JSON: fmt.Appendf(nil, `{"text":"re: %s"}`, data.Text+data.Reply)}, nil
 }
 

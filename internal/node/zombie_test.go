@@ -45,6 +45,7 @@ func (i *insistent) Run(ctx context.Context, req runner.Request, calls runner.Ca
 		i.mu.Unlock()
 		<-time.After(time.Second)
 	}
+
 	return runner.Reply{}, ctx.Err()
 }
 

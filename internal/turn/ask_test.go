@@ -219,6 +219,7 @@ func TestAskEndsTheTurn(t *testing.T) {
 			if _, err := calls.Call(ctx, "4", tool.NameSend, json.RawMessage(`{"to":"ops"}`)); err == nil {
 				t.Error("it writes mail in a turn that is over")
 			}
+
 			return runner.Reply{}, errors.New("interrupted")
 		})
 		sit(t, f, a)

@@ -57,6 +57,7 @@ func (t *Turn) keptFor(isSeat func(handle string) bool) string {
 	if slices.ContainsFunc(began, fromCaller) {
 		return callerReads
 	}
+
 	return runner.NobodyWaits
 }
 

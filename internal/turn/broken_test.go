@@ -104,6 +104,7 @@ func TestW1MailOfABatch(t *testing.T) {
 					if c.joins {
 						mail("other", "")
 					}
+
 					return runner.Reply{}, errors.New("broke")
 				})
 				sit(t, f, a, func(w *turn.Worker) { w.Memory = &recorder{} })

@@ -76,6 +76,7 @@ func (a agent) reflect(ctx context.Context, req runner.Request, calls runner.Cal
 	if draw.IntN(10) == 0 {
 		return runner.Reply{}, errors.New("the reflection fails")
 	}
+
 	return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 }
 

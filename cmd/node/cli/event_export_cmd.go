@@ -197,5 +197,6 @@ func replaceFile(name string, write func(*os.File) error) error {
 	if err != nil {
 		return fmt.Errorf("%s cannot be written: %w", name, display.PathError(err))
 	}
+
 	return durable.Replace(name, f, func(io.Writer) error { return write(f) })
 }

@@ -49,5 +49,6 @@ func (f apiFleet) levelRows() [][]string {
 	if len(older) > 0 {
 		next = "still to upgrade: " + list(older)
 	}
+
 	return [][]string{{"level", fmt.Sprintf("%d; %s", f.Level, next)}}
 }

@@ -41,6 +41,7 @@ func (c *cli) memoryOverview(cmd *cobra.Command, limit int) error {
 	if page.PageInfo.HasNextPage {
 		warn(cmd, moreToShow)
 	}
+
 	return writeAsOf(c, cmd, listing[model.MemorySize]{
 		whole: struct {
 			AsOf   asOf                  `json:"asOf"`

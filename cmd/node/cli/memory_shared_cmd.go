@@ -99,6 +99,7 @@ func (c *cli) recurringWork(cmd *cobra.Command, handle string) error {
 		return err
 	}
 	found := got.RecurringWork
+
 	return c.writeMemory(cmd, found.AsOf, listing[model.Work]{
 		whole: found, items: found.Works, header: []string{"TIMES", "LAST", "TOOLS", "ASKED"},
 		row: func(w model.Work) []string {

@@ -116,6 +116,7 @@ func (c *cli) listAttempts(cmd *cobra.Command, query string, variables map[strin
 	if slices.ContainsFunc(all, func(a model.Attempt) bool { return a.Outcome == nil }) {
 		warn(cmd, meansUnended)
 	}
+
 	return listing[model.Attempt]{
 		whole: map[string]any{"attempts": all}, items: all,
 		header: []string{"BEGAN", "SEAT", "MAIL", "ATTEMPT", "OUTCOME", "TOOK", "STEPS", "CONVERSATION", "ERROR"},

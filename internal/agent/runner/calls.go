@@ -79,5 +79,6 @@ func CallStep(began time.Time, id, name string, args, value json.RawMessage, err
 	} else if failed, ok := errors.AsType[*tool.ResultError](err); ok {
 		s.Output = failed.Result
 	}
+
 	return s
 }

@@ -104,5 +104,6 @@ func ErrorType(err error) string {
 	case isLater:
 		return "unavailable"
 	}
+
 	return "failed"
 }

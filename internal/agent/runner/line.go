@@ -62,5 +62,6 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 		return nil, fmt.Errorf("the turn of seat %s is a line of %d bytes and a program reads at most %d: "+
 			"coalesce fewer events into one turn, or send less data in one", req.Seat, n, MaxLine)
 	}
+
 	return line, nil
 }

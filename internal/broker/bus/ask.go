@@ -94,5 +94,6 @@ func checkRequest(node, name string, req Request) error {
 	default:
 		return nil
 	}
+
 	return &broker.RefusedError{Why: why}
 }

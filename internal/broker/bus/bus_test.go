@@ -107,6 +107,7 @@ func runBusWith(t *testing.T, over carriers, self string, m moments, handle func
 	})
 	t.Cleanup(stop)
 	await(t, "start of "+self, b.Running())
+
 	return ops{b, stop}
 }
 

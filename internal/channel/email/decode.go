@@ -94,5 +94,6 @@ func (p parameters) text(name string) string {
 	if data == "" {
 		data = p[name]
 	}
+
 	return decodeWords(charsets.DecodeLossy([]byte(data), charset))
 }

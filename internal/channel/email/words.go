@@ -46,6 +46,7 @@ func decodeWords(field string) string {
 		}
 		charset, end = label, m[1]
 	}
+
 	return out.String() + charsets.DecodeLossy(pending, charset) + field[end:]
 }
 

@@ -68,6 +68,7 @@ func model() node {
 		{"fallback", list(object(choice).with("dependencies", needsName)).
 			doc("up to 8 models that [take over](model-runner.md#fallbacks), in order. They inherit nothing from the first")},
 	}
+
 	return object(slices.Insert(all, len(all)-1, choice...), "prompt").with("dependencies", needsName)
 }
 

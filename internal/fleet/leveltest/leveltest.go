@@ -46,6 +46,7 @@ func raise(ctx context.Context, store broker.Store) error {
 		return storeFirst(ctx, store, level.Max)
 	}
 	_, err = shell.Upgrade(ctx, level.Max)
+
 	return err
 }
 

@@ -168,5 +168,6 @@ func (f *Fencer) leasesBelow(needs int) (older []olderLease, err error) {
 			}
 		}
 	})
+
 	return older, err
 }

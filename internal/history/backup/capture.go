@@ -73,6 +73,7 @@ func (c *capture) findInstant(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return errcode.New(errcode.BackupBusy, "the fleet kept writing through %d tries to capture one instant; try again when no seats move", maxRounds)
 }
 

@@ -91,6 +91,7 @@ func (f *fleet) Run(ctx context.Context, req runner.Request, calls runner.Calls)
 			_, err = calls.Call(ctx, e.ID, do.Call, do.With)
 		}
 	}
+
 	return runner.Reply{JSON: json.RawMessage(`{}`)}, err
 }
 

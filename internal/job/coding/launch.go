@@ -232,6 +232,7 @@ func (l *Launcher) Reported(ctx context.Context, r sandbox.Report) error {
 	if l.Exited != nil {
 		l.Exited(ctx, l.tenure, j, status.Usage)
 	}
+
 	return l.finish(ctx, j, exit)
 }
 
@@ -258,6 +259,7 @@ func (l *Launcher) exited(ctx context.Context, j job.Record, status sandbox.Stat
 	if l.Exited != nil {
 		l.Exited(ctx, l.tenure, j, status.Usage)
 	}
+
 	return l.finish(ctx, j, exit)
 }
 

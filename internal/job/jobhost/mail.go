@@ -174,5 +174,6 @@ func (d *dueJob) Launch(ctx context.Context) error {
 	if current {
 		d.launcher.Start(ctx, d.j.Key, next.Input)
 	}
+
 	return err
 }

@@ -219,6 +219,7 @@ func (n *rigNode) Run(ctx context.Context, req runner.Request, calls runner.Call
 	} else if err != nil && !strings.HasPrefix(err.Error(), "approval required: job-") {
 		return runner.Reply{JSON: asJSON(err.Error())}, nil
 	}
+
 	return runner.Reply{JSON: asJSON(plan[1:])}, nil
 }
 

@@ -30,6 +30,7 @@ func (r Reader) Load(ctx context.Context, j job.Record, v events.JobData) ([]byt
 		}
 		data = append(data, part.Data...)
 	}
+
 	return data, nil
 }
 

@@ -119,6 +119,7 @@ func (s *Store) closed(mail events.Mail) string {
 	case stored >= MaxFiles:
 		return TooMany
 	}
+
 	return ""
 }
 

@@ -110,6 +110,7 @@ func (r *Reader) Waiting(ctx context.Context, handle string, after uint64, limit
 			return mail, cursor, false, true, nil
 		}
 	}
+
 	return mail[:limit], cursor, true, true, nil
 }
 
@@ -151,6 +152,7 @@ func (r *Reader) Cursors(ctx context.Context, handles []string) (map[string]Curs
 	if r.Silent() { // a replica that is cut off would answer all the same
 		return found, fmt.Errorf("%w: the log's leader does not answer", events.ErrUnavailable)
 	}
+
 	return found, r.cursors(ctx, handles, found)
 }
 
@@ -177,6 +179,7 @@ func (r *Reader) cursors(ctx context.Context, handles []string, found map[string
 		r.leaveOutDone(ctx, handle, &c, &looks)
 		found[handle] = c
 	}
+
 	return err
 }
 
@@ -280,6 +283,7 @@ func (r *Reader) Kept(ctx context.Context, handles []string) (map[string]Kept, e
 			kept[handle] = k
 		}
 	}
+
 	return kept, nil
 }
 
@@ -314,5 +318,6 @@ func (r *Reader) Cursor(ctx context.Context, handle string) (c Cursor, found boo
 	}
 	looks := mostLooks
 	r.leaveOutDone(ctx, handle, &c, &looks)
+
 	return c, err == nil, err
 }

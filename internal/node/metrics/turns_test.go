@@ -47,6 +47,7 @@ func (a *agent) Run(ctx context.Context, req runner.Request, calls runner.Calls)
 		}
 		return runner.Reply{}, errors.New("after it had acted")
 	}
+
 	return runner.Reply{JSON: json.RawMessage(`{}`)}, nil
 }
 

@@ -138,6 +138,7 @@ func (p *chatPlay) request() runner.Request {
 			{"sender": "slack:U2", "text": p.text(inField), "files": []string{p.text(inField)}}, {"own": true, "text": p.text(inField)},
 		}})
 	}
+
 	return runnertest.WithFiles(req, []byte(p.text(inField)))
 }
 
@@ -186,6 +187,7 @@ func (p *chatPlay) outcome(j *chatJob) runner.TriggerEvent {
 	if len(j.joined) > 0 {
 		data["joined"] = map[string]any{"events": j.joined}
 	}
+
 	return runner.TriggerEvent{ID: j.id + ".finished", Type: events.JobFinished, Time: p.now(), Conversation: "c", Sender: "web:v1", Data: plainJSON(data)}
 }
 

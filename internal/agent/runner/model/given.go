@@ -48,5 +48,6 @@ func (g givenRounds) Run(ctx context.Context, req runner.Request, calls runner.C
 	if run.past != nil {
 		req.Recording.Exchange = run.exchange(reply, err)
 	}
+
 	return reply, err
 }

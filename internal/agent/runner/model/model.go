@@ -151,6 +151,7 @@ func (r *modelRun) converse(ctx context.Context) (_ runner.Reply, err error) {
 			return runner.Reply{Messages: storedMessages(r.said)}, err
 		}
 	}
+
 	return runner.Reply{}, fmt.Errorf("%s called tools in %d rounds and was not done", r.Model, maxRounds)
 }
 

@@ -53,5 +53,6 @@ func (r *modelRun) objection(ctx context.Context, asked, answer string, before i
 	case v.Verdict == "again" || v.Verdict == "failed":
 		return "", fmt.Errorf("the reviewer refuses the answer of %s: %s", r.Model, runner.Clip(v.Why, runner.MaxWhy))
 	}
+
 	return "", fmt.Errorf("the reviewer of %s gave no verdict: %s", r.Model, runner.Clip(said.Content, runner.MaxExcerpt))
 }

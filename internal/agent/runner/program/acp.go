@@ -261,5 +261,6 @@ func (e acpEnd) outcome() (runner.Reply, error) {
 	case e.said == "":
 		return runner.Reply{}, &FailedError{Why: "it ended without an answer", Trace: e.trace}
 	}
+
 	return runner.InWords(e.said), nil
 }

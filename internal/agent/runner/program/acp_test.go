@@ -50,6 +50,7 @@ func acpAgent(t *testing.T, steps ...string) (program.ACP, runner.Request) {
 	req := runnertest.Request()
 	req.Events[0].Data = json.RawMessage(acptest.Script(steps...))
 	req.Tools = []tool.Tool{tool.New("recall", "Searches.", false, func(context.Context, tool.Call, struct{}) (any, error) { return nil, nil }), tool.Ask(nil)}
+
 	return program.ACP{Exec: e, Task: "Find the boat.", Permit: []string{"execute"}, Gateway: g}, req
 }
 

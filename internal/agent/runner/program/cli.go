@@ -389,6 +389,7 @@ func (c CLI) outcome(ctx context.Context, r *cliRun, listed bool, said, failed s
 	case r.cut:
 		said = notWhole + said
 	}
+
 	return runner.InWords(said), nil
 }
 

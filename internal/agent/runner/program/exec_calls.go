@@ -56,6 +56,7 @@ func listTools(tools []tool.Tool) (json.RawMessage, error) {
 	for _, f := range runner.FunctionsOf(tools) {
 		list.Tools = append(list.Tools, described{f.Name, f.Description, f.Parameters})
 	}
+
 	return json.Marshal(list)
 }
 
@@ -88,6 +89,7 @@ func (c *charging) Call(ctx context.Context, id, name string, args json.RawMessa
 	if err := c.Fence(); errors.Is(err, runner.ErrFenced) {
 		return nil, err
 	}
+
 	return json.Marshal(map[string]bool{"room": c.noRoom == nil})
 }
 

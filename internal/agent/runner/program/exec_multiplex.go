@@ -92,6 +92,7 @@ func (t *sharedTurn) run(ctx context.Context, first []byte) (runner.Reply, error
 			}
 		}
 	}
+
 	return runner.Reply{}, fmt.Errorf("%s was stopped: %w", t.trace.Program, context.Cause(ctx))
 }
 
