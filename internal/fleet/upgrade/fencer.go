@@ -106,7 +106,7 @@ func (f *Fencer) fence(ctx context.Context, o olderLease) (done bool) {
 		return false // heartbeats report a log that does not answer
 	case !o.inForce(now) || now.Status == aggregates.LeaseFenced:
 		return true
-	case f.lapsed(o, now):
+	case !f.fleet.mayBeAlive(o.lease, now):
 		// A fence would make a successor wait another TTL. But a frozen holder may wake and renew,
 		// which no view sees, so the lease is checked again.
 		return false
@@ -128,12 +128,6 @@ type olderLease struct {
 
 func (o olderLease) inForce(now aggregates.Lease) bool {
 	return now.Status != aggregates.LeaseFree && now.Epoch == o.Epoch
-}
-
-// lapsed reports whether the lease has provably lapsed. Unknown counts as alive.
-func (f *Fencer) lapsed(o olderLease, now aggregates.Lease) bool {
-	age, known := f.fleet.Unseen(now.Last)
-	return events.Judge(o.TTL.Duration(), age, known) == events.Lapsed
 }
 
 // leasesBelow lists the leases whose holders do not support a level, presences first.
