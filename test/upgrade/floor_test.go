@@ -29,7 +29,7 @@ func (n *node) wantRefusal(older string) {
 	n.start(current)
 	eventually(n.t, "this build refuses to start", n.process.Ended)
 
-	said := len(n.logged("run one: "+older+`\..*Stop all of them`)) > 0
+	said := len(n.logged("still run on: "+older+`\..*stop all nodes`)) > 0
 	if code := n.process.ExitCode(); code != exitcode.BadConfig || !said {
 		n.t.Fatalf("want exit code 78 and advice about %s: %v", older, n.process.Err())
 	}

@@ -4,9 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/url"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -32,6 +34,10 @@ func readUploads(cmd *cobra.Command, f sendFlags) (files []client.Upload, _ erro
 		if len(data) > attach.MaxBytes {
 			return nil, exitcode.Usagef("--attach %s: %s; send a link to it", display.Text(path), attach.TooLarge)
 		}
+		if _, readable := attach.Text(data, ""); !readable && strings.HasPrefix(http.DetectContentType(data), "text/") {
+			warn(cmd, display.Text(path)+" is not UTF-8, so a model will not get it, although a program will; save it as UTF-8")
+		}
+
 		files = append(files, client.Upload{Name: attach.CleanName(filepath.Base(path)), Data: data})
 	}
 	return files, nil

@@ -80,7 +80,8 @@ func (f *Fleet) actor() string { return "node:" + f.Shell.Self().NodeID() }
 
 func refuseToStart(older olderNodes) error {
 	return &exitcode.Error{Code: exitcode.BadConfig, Err: errcode.New(errcode.OlderNode,
-		"this build cannot run beside releases before %s, and these nodes run one: %s. This node did not start, and the fleet is unchanged. "+
-			"Stop all of them, and then start this build on every node. Or, to keep the fleet running, first upgrade one node at a time to %[1]s",
+		"this build cannot run beside releases before %s, which still run on: %s. The fleet is unchanged, so you can start the old program here again. "+
+			"To upgrade, make a backup with the old program, stop all nodes, and start this build on each; that cannot be undone. "+
+			"To upgrade without a pause, go to %[1]s first",
 		level.FloorRelease, older.String())}
 }
