@@ -115,7 +115,7 @@ var (
 	// ErrUnavailable: the broker did not answer a read, or nothing was sent.
 	ErrUnavailable = errors.New("the broker did not answer")
 	// ErrSwapped: the stream was recreated, restored or swapped since a position in it
-	// was read (schedule 10).
+	// was read (Schedule10).
 	ErrSwapped = errors.New("the stream is not the one that was read before")
 )
 

@@ -204,7 +204,7 @@ func contractFollowBehind(t *testing.T, f fleet) {
 }
 
 // A stream swapped underneath its reader stops it: nothing of the new one is
-// handed over as if it followed on the old (schedule 10).
+// handed over as if it followed on the old (Schedule10).
 func contractFollowRecreated(t *testing.T, f fleet) {
 	fill(t, f, 10)
 	started := make(chan struct{})
@@ -300,7 +300,7 @@ func contractIdentity(t *testing.T, f fleet) {
 }
 
 // MAIL or CURSOR recreated: the check that every reader makes on opening says
-// so (schedule 10).
+// so (Schedule10).
 func contractIdentityRecreated(t *testing.T, f fleet) {
 	marks := broker.Marker{Store: f.stores[0], Source: "n1:0123abcd"}
 	ids, err := marks.Mark(t.Context())

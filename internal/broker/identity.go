@@ -180,7 +180,7 @@ func markerUpTo(ctx context.Context, store Store, st events.Stream, newest event
 // upTo knew want: created at the same time, the marker at its place, and no
 // marker between it and the position that the reader did not see. The last
 // catches a stream that was restored to an older state and has grown past every
-// position since (schedule 16). It returns an *IdentityError, or
+// position since (Schedule16). It returns an *IdentityError, or
 // why the stream could not be asked.
 func CheckIdentity(ctx context.Context, store Store, st events.Stream, want events.StreamIdentity, upTo uint64) error {
 	s, filter := store.Stream(st), markerFilterOf(store, st)

@@ -38,7 +38,7 @@ const (
 // by Nats-Msg-Id, or in a write-once stream.
 //
 // Log reads no clock. To count time from a write, read your own clock before the call:
-// the write may be repeated here (schedule 14).
+// the write may be repeated here (Schedule14).
 type Log struct{ store Store }
 
 // NewLog returns a Log on store.

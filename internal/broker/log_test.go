@@ -247,7 +247,7 @@ func TestHostEventAnswerLost(t *testing.T) {
 }
 
 // Completions are write-once: an unknown one is recognised, and a batch that
-// was lost is refused when one of its ids is recorded already (schedule 12).
+// was lost is refused when one of its ids is recorded already (Schedule12).
 func TestSchedule12CompletionAnswerLost(t *testing.T) {
 	bubble(t, func(t *testing.T, a, b node) {
 		done := func(who, id string) events.Write { return write(grammar.Work("ada", id), who+" "+id, nil) }

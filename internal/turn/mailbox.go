@@ -294,7 +294,7 @@ func (b *mailbox) free(ctx context.Context) disposition {
 }
 
 // sameMail raises the alarm and says false when MAIL is not the stream that this
-// cursor belongs to (schedule 10). Where that cannot be told now it
+// cursor belongs to (Schedule10). Where that cannot be told now it
 // says true: nothing is settled or purged on the strength of it.
 func (b *mailbox) sameMail(ctx context.Context) bool {
 	err := b.worker.Cursors.Check(ctx, b.m)

@@ -35,7 +35,7 @@ func readUploads(cmd *cobra.Command, f sendFlags) (files []client.Upload, _ erro
 			return nil, exitcode.Usagef("--attach %s: %s; send a link to it", display.Text(path), attach.TooLarge)
 		}
 		if _, readable := attach.Text(data, ""); !readable && strings.HasPrefix(http.DetectContentType(data), "text/") {
-			warn(cmd, display.Text(path)+" is not UTF-8, so a model will not get it, although a program will; save it as UTF-8")
+			warn(cmd, display.Text(path)+" is not plain text in UTF-8, so a model will not get it, although a program will; save it as UTF-8")
 		}
 
 		files = append(files, client.Upload{Name: attach.CleanName(filepath.Base(path)), Data: data})

@@ -1,5 +1,5 @@
 // Package vitals decides when an embedded server is sick, from what the servers tell each other once a second. Package
-// broker measures, and carries the decisions out. See docs/design/event-log.md.
+// server measures, and carries the decisions out. See docs/design/event-log.md.
 //
 // A copy is outvoted only if every other server reports more messages, and still does so seconds later. A healthy copy
 // can have too few for a while: a catch-up skips the messages that its source has replaced, and that source may then

@@ -147,7 +147,7 @@ func repository() node {
 		{"poll", duration.byDefault("30s").doc("how often the forge is read: 1s to 24h")},
 		{"check_rounds", integer(0, 100).byDefault(3).doc("how many launches failed checks may start after a person's last instruction: 0 to 100")},
 		{"protect", oneOrMore(scalar).unset("`[.github, .gitea, .forgejo]`").
-			doc("up to 50 files and folders that the agent [may not change](repository.md#the-holders-checks), from the repository's root, without patterns or `..`. A list replaces the default, and `[]` protects nothing")},
+			doc("up to 50 files and folders that the agent [may not change](repository.md#the-holders-checks), from the repository's root, without `..` or patterns. A list replaces the default, and `[]` protects nothing")},
 		{"base", scalar.unset("the default branch").doc("[the branch](repository.md#the-base-branch) from which work starts, and into which pull requests go")},
 		{"mention", boolean.byDefault(false).doc("a comment starts a launch only if it [mentions the bot](repository.md#what-starts-a-launch)")},
 		{"status", boolean.byDefault(false).

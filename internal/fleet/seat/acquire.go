@@ -351,7 +351,7 @@ func (c Config) claim() commands.Claim {
 
 // giveBack ends a tenure in this incarnation's name that it neither holds nor
 // is acquiring: a claim of unknown outcome that landed, or a seat dropped
-// without a release (schedule 4). Judged under the seat's lock.
+// without a release (Schedule4). Judged under the seat's lock.
 func (h *Host) giveBack(ctx context.Context, handle string) {
 	lock := h.lock(handle)
 	if !lock.TryLock() {

@@ -192,6 +192,7 @@ func TestAFileIsReadInItsDeclaredCharset(t *testing.T) {
 		{"text/plain; charset=Shift_JIS", "\x93\xfa\x96\x7b", "Shift_JIS", "日本"},
 		{"text/csv; charset=iso-8859-1", "5 € für", "", "5 € für"},
 		{"text/plain; charset=ISO-2022-JP", "\x1b$BF|K\\\x1b(B", "ISO-2022-JP", "日本"},
+		{"text/plain; charset=iso-8859-1", "\x1b[32m✓ für", "", "\x1b[32m✓ für"},
 		{"text/csv", "5 \x80 f\xfcr", "", ""},
 		{"text/csv; charset=" + strings.Repeat("x", 41), "5 \x80 f\xfcr", "", ""},
 	} {

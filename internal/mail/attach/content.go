@@ -31,7 +31,10 @@ func charsetOf(mediaType string, data []byte) string {
 	if charset == "" || len(charset) > maxCharset {
 		return ""
 	}
-	if utf8.Valid(data) && !bytes.ContainsAny(data, "\x00\x1b") { // UTF-16 and ISO-2022-JP can be valid UTF-8 too, but have these
+
+	// ISO-2022-JP is valid UTF-8 too, and so is ASCII in UTF-16. They have only ASCII bytes, among them ESC or NUL.
+	sevenBit := utf8.RuneCount(data) == len(data) && bytes.ContainsAny(data, "\x00\x1b")
+	if utf8.Valid(data) && !sevenBit {
 		return ""
 	}
 

@@ -8,7 +8,7 @@
 // So a turn that nobody watches sends nothing. A subject for each mail would need a broadcast of every turn, and a
 // second path for callers who join late. Long polls would each take one of the holder's few places for questions. The
 // stream TURNS would cost a flush for each token, and keep text that was discarded. The holder keeps back a word that
-// begins like a secret, whatever follows, so that a stall confirms no longer guess.
+// begins like a secret, whatever follows, so that a stall does not tell whether a longer guess is right.
 package live
 
 import (
