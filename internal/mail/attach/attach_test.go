@@ -193,6 +193,7 @@ func TestAFileIsReadInItsDeclaredCharset(t *testing.T) {
 		{"text/csv; charset=iso-8859-1", "5 € für", "", "5 € für"},
 		{"text/plain; charset=ISO-2022-JP", "\x1b$BF|K\\\x1b(B", "ISO-2022-JP", "日本"},
 		{"text/plain; charset=iso-8859-1", "\x1b[32m✓ für", "", "\x1b[32m✓ für"},
+		{"text/plain; charset=utf-16le", "\xc3\x80\n\x00", "utf-16le", "胃\n"},
 		{"text/csv", "5 \x80 f\xfcr", "", ""},
 		{"text/csv; charset=" + strings.Repeat("x", 41), "5 \x80 f\xfcr", "", ""},
 	} {

@@ -32,9 +32,10 @@ func charsetOf(mediaType string, data []byte) string {
 		return ""
 	}
 
-	// ISO-2022-JP is valid UTF-8 too, and so is ASCII in UTF-16. They have only ASCII bytes, among them ESC or NUL.
-	sevenBit := utf8.RuneCount(data) == len(data) && bytes.ContainsAny(data, "\x00\x1b")
-	if utf8.Valid(data) && !sevenBit {
+	// Two encodings can pass for UTF-8. ISO-2022-JP has only ASCII bytes, among them ESC, and UTF-16 has NUL.
+	maybeJIS := utf8.RuneCount(data) == len(data) && bytes.Contains(data, []byte("\x1b"))
+	maybeUTF16 := bytes.Contains(data, []byte("\x00"))
+	if utf8.Valid(data) && !maybeJIS && !maybeUTF16 {
 		return ""
 	}
 
