@@ -274,6 +274,7 @@ func (s *seat) beginLookBack(req *runner.Request, due reflectionDue) (has bool) 
 			back.trust = events.Weakest(back.trust, r.Event.Row().Origin.Trust)
 		}
 		s.back = back
+		req.Scope = back.Scope.Name
 		opening, _ := k.In(back.Scope).Review(back.Turns, time.Now())
 		told, _ := json.Marshal(opening) // strings, numbers and times always encode
 		req.Remembers = func() json.RawMessage { return told }

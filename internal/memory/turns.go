@@ -28,6 +28,7 @@ const maxQuery = 32_000
 
 // Open implements turn.Memory.
 func (m *Memories) Open(t *turn.Turn) {
+	t.Scope = m.turnScope(t.Caller()).Name
 	s := m.of(t.Seat)
 	if s == nil {
 		return // this node is giving the seat up, and ends the turn

@@ -16,7 +16,7 @@ import (
 
 // Memory remembers the turns of seats.
 type Memory interface {
-	// Open sets what the turn has from its seat's memory: Knew, Before and Remembers.
+	// Open sets what the turn has from its seat's memory: Scope, Knew, Before and Remembers.
 	Open(t *Turn)
 	// Record remembers the turn. It is called before the turn's completion is recorded, and ctx gives it
 	// rememberFor. An error means that the turn is not remembered.
@@ -86,6 +86,8 @@ func (w *Worker) begin(t commands.Tenure, agent Agent, todo []trigger, attempt i
 		turn.Baggage = turn.Baggage.Join(t.mail.Baggage)
 		turn.Questions = turn.Questions.And(t.mail.Answers())
 	}
+
+	turn.Scope = turn.Baggage.Scope
 	if w.Memory != nil {
 		w.Memory.Open(turn)
 	}

@@ -37,6 +37,7 @@ type Request struct {
 	Before  []tool.Past     // calls that reached outside, of earlier attempts
 	Tools   []tool.Tool     // that the agent is offered; Calls does them
 	Baggage events.Baggage  // of the events together
+	Scope   string          // of the memory that the turn uses; "" for the shared one. It can differ from Baggage.Scope
 	Resume  *Resume         // nil unless the turn continues one that asked or suspended
 	Thread  json.RawMessage // the chat thread that woke it; nil for none
 
