@@ -33,8 +33,8 @@ type SandboxSpec struct {
 	CPU       float64 `json:"cpu,omitempty"`
 	Processes int     `json:"processes,omitempty"`
 
-	// From feature level 6. Strict needs Confine, and also hides the home folder of the node's user and the node's working
-	// directory. Read are the paths in there that show; each is absolute, or begins with ~/ for that home folder.
+	// From feature level 6. Confine and Strict are for nodes below level 7, which isolate a sandbox only if they are set.
+	// Read are hidden paths that show; each is absolute, or begins with ~/ for the home folder of the node's user.
 	Strict bool     `json:"strict,omitempty"`
 	Read   []string `json:"read,omitempty"`
 
@@ -52,7 +52,7 @@ type SandboxPlacement struct {
 	Labels map[string]string `json:"labels,omitempty"`
 }
 
-// NetworkSpec gives a confined program a network of its own.
+// NetworkSpec gives a program a network of its own.
 type NetworkSpec struct {
 	Hosts []string `json:"hosts,omitempty"` // that it can reach, as a role's `network` lists them; empty for none
 }

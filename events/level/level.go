@@ -28,8 +28,9 @@ const (
 	Four  = 4 // 552f964a
 	Five  = 5 // 1d0bff9f
 	Six   = 6 // 6bd25686
+	Seven = 7 // not released yet
 
-	Max = Six // the highest that this build supports
+	Max = Seven // the highest that this build supports
 )
 
 // Floor is the level of the previous release, FloorRelease. Only that release may run beside this build. A starting node

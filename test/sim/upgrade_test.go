@@ -50,13 +50,13 @@ func (w *world) superviseStarts() {
 	w.after(3*time.Second, w.superviseStarts)
 }
 
-// upgraded reports whether the fleet has the highest level now.
+// upgraded reports whether the fleet has reached the floor, which has every feature that a script uses.
 func (w *world) upgraded() bool {
 	now, err := broker.FleetLevel(w.ctx, w.f.Conn)
-	return err == nil && now == level.Max
+	return err == nil && now >= level.Floor
 }
 
-// upgrade asks a node of this build to raise the level, which changes nothing if its start has done so.
+// upgrade asks a node of this build to raise the level from the floor to the highest.
 func (w *world) upgrade() {
 	for _, p := range slices.Backward(w.all) {
 		if n := p.Up(); n != nil && p.running() && !p.old {

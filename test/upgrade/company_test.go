@@ -41,6 +41,8 @@ func documents() (all []string) {
 		program + "memory: {scope: sender}, budget: {turns: {day: 9}}, web: {limits: {visitor: %}}",
 		program + "email_account: {address: a@b.example, imap: 'imaps://b.example', smtp: 'smtps://b.example', password: p, allow: [%]}",
 		program + "lease_ttl: %", program + "allowance: {jobs: %}", program + "language: %", program + "confine: bwrap, network: %",
+		program + "network: %", program + "sandbox: {command: [x], read: %}", "runner: {sandbox: {}}, sandbox: {command: [x], read: [%]}",
+		"runner: {sandbox: {}}, confine: bwrap, sandbox: {command: [x], read: %}", "runner: {sandbox: {}}, confine: strict, sandbox: {command: [x], read: %}",
 		program + "rules: [{tool: send, when: %, then: deny}]", program + "rules: [{tool: send, total: {per: seat, day: %}, then: deny}]",
 	} {
 		docs = append(docs, "roles: [{handle: a, "+keys+"}]")

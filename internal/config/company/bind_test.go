@@ -56,8 +56,8 @@ func TestWaysAroundRulesAndBindingsAreWarnedOf(t *testing.T) {
 		bound = "MODEL, servers: [web], issuers: ['token:app'], bind: {web__refund: {c: requester.user}}"
 	)
 	for roles, want := range map[string]string{
-		"AGENT, rules: [{tool: send, then: deny}]": "roles[0].rules: the agent of a can read the node's token",
-		bound + " | AGENT":                         "roles[0].bind: the agent of b can read the node's token",
+		"AGENT, rules: [{tool: send, then: deny}]": "",
+		bound + " | AGENT":                         "",
 		bound + " | AGENT, user: b":                "",
 		ruled + ", approve: [web__refund] | MODEL, servers: [web], approve: [web__refund]": "",
 		bound + ", approve: [web__refund] | MODEL, servers: [web], approve: [web__refund]": "",

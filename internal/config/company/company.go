@@ -75,9 +75,9 @@ type Role struct {
 	User    string            // of the operating system, by name or number, who runs its program; "" for the node's
 	Dir     string            // where the program works; "" for what suits the runner
 	Limits  Limits            // of its program
-	Confine bool              // bubblewrap hides the node, other seats and their processes from its program
+	Confine bool              // nodes below feature level 7 isolate its programs; see readConfine
 	Servers []ToolServer      // whose tools its agent can call
-	// Network limits what its program and its local sandbox reach; nil: nothing does. It is only set with Confine.
+	// Network limits what its program and its local sandbox reach; nil: nothing does.
 	Network *events.NetworkSpec
 	// SeatTools are the built-in tools that the role has chosen; nil for all. See Company.Offers.
 	SeatTools []string

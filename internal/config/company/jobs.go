@@ -186,7 +186,7 @@ func readSandbox(n strictyaml.Place, role Role, providers map[string]Provider) *
 	readSandboxPlacement(fields, s)
 	s.Setup = readSetup(fields, s)
 	s.Cache = readCache(fields, s)
-	s.Read = readShown(fields)
+	s.Read = readShown(fields, s)
 	s.Retries = readRetries(fields)
 	s.Timeout = readSandboxTime(fields, "timeout", defaultSandboxTimeout)
 	s.Keep = readSandboxTime(fields, "keep", keep)

@@ -95,7 +95,7 @@ func TestApprovalsAndSenders(t *testing.T) {
 
 func TestApproveWarnings(t *testing.T) {
 	for keys, want := range map[string]string{
-		`approve: [send]`:                          "can read the node's token",
+		`approve: [send]`:                          "",
 		`user: dev, approve: [order]`:              "can match no tool",
 		`confine: bwrap, approve: [shop__*, send]`: "",
 	} {

@@ -8,11 +8,14 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
 
-// CheckLevel returns a refusal with the code NEEDS_UPGRADE if a document uses keys above the fleet's feature level.
+// CheckLevel returns a refusal with the code NEEDS_UPGRADE if a document uses something above the fleet's feature level.
 // Other problems are left to Parse.
 func CheckLevel(doc []byte, fleet int) error {
 	check := levelCheck{fleet: fleet}
-	_, err := parse(strictyaml.ParseApplied, "", doc, func(root strictyaml.Place) { check.walk(root, "", level.Base) })
+	_, err := parse(strictyaml.ParseApplied, "", doc, func(root strictyaml.Place) {
+		check.walk(root, "", level.Base)
+		check.findMissingConfine(root)
+	})
 	if err != nil {
 		return nil
 	}
@@ -42,12 +45,40 @@ func (c *levelCheck) walk(n strictyaml.Place, pattern string, covered int) {
 		case key == "":
 			c.walk(child, pattern+"[]", covered)
 		case needs > c.fleet:
-			c.needs = max(c.needs, needs)
-			c.found = append(c.found, fmt.Sprintf("%s (line %d)", child.Path(), child.Line()))
+			c.add(child, needs, "")
 		default:
 			c.walk(child, below, needs)
 		}
 	}
+}
+
+// findMissingConfine finds the keys that nodes below level 7 accept only beside confine.
+func (c *levelCheck) findMissingConfine(root strictyaml.Place) {
+	if c.fleet >= level.Seven {
+		return
+	}
+
+	for _, role := range placesAt(root, "roles", "*") {
+		confine := placesAt(role, "confine")
+		isStrict := len(confine) > 0 && isWord(confine[0], strict)
+		mayBeStrict := len(placesAt(role, "runner", "sandbox")) > 0
+		read := placesAt(role, "sandbox", "read")
+		network := placesAt(role, "network")
+
+		switch {
+		case len(read) > 0 && !mayBeStrict:
+			c.add(read[0], level.Seven, "")
+		case len(read) > 0 && !isStrict:
+			c.add(read[0], level.Seven, "; until then, it works with confine: strict on the role")
+		case len(network) > 0 && len(confine) == 0:
+			c.add(network[0], level.Seven, "; until then, it works with confine: bwrap on the role")
+		}
+	}
+}
+
+func (c *levelCheck) add(n strictyaml.Place, needs int, advice string) {
+	c.needs = max(c.needs, needs)
+	c.found = append(c.found, fmt.Sprintf("%s (line %d%s)", n.Path(), n.Line(), advice))
 }
 
 // keyLevel returns the level that a key needs. Above the base level, a key covers the undeclared ones below it.

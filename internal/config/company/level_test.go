@@ -1,6 +1,7 @@
 package company_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -11,7 +12,7 @@ import (
 )
 
 func TestEveryKeyDeclaresItsLevel(t *testing.T) {
-	keys := allKeys(t, "", "%")
+	keys := append(allKeys(t, "", "%"), retiredKey)
 	for _, key := range keys {
 		if _, declared := level.Declared(level.Key, key); !declared {
 			t.Errorf("declare `key %s` in the next release's level: see go doc ./events/level", key)
@@ -69,5 +70,39 @@ roles:
 	err := company.CheckLevel([]byte(newer), level.Base)
 	if !errcode.Is(err, errcode.NeedsUpgrade) || !strings.Contains(err.Error(), "for roles[1].supervisor (line 13), and the fleet") {
 		t.Errorf("got %v, want a refusal that names the key", err)
+	}
+}
+
+// A node of level 6 refuses a revision that has network without confine, or sandbox.read without confine: strict.
+func TestKeysWithoutConfineNeedLevelSeven(t *testing.T) {
+	const (
+		program = "runner: {exec: [a]}, "
+		reader  = "sandbox: {command: [a], read: [/a]}, "
+		coder   = "runner: {sandbox: {}}, " + reader
+	)
+	for keys, want := range map[string]string{
+		program + "network: none":                     "roles[0].network (line 2; until then, it works with confine: bwrap on the role)",
+		program + "user: a, network: []":              "roles[0].network (line 2; until",
+		program + "<<: {network: none}":               "roles[0].network (line 2; until",
+		coder + "network: none":                       "roles[0].sandbox.read (line 2; until then, it works with confine: strict on the role), and",
+		coder + "confine: bwrap":                      "with confine: strict on the role",
+		program + reader + "confine: bwrap":           "roles[0].sandbox.read (line 2), and",
+		program + "title: a":                          "",
+		program + "confine: bwrap, network: none":     "",
+		program + "<<: {confine: bwrap}, network: []": "",
+		coder + "confine: Strict, network: none":      "",
+	} {
+		doc := oneRoleWith(keys)
+		if _, err := company.Parse("", doc); err != nil {
+			t.Errorf("%s: %v", keys, err)
+		}
+		if err := company.CheckLevel(doc, level.Seven); err != nil {
+			t.Errorf("%s at level 7: %v", keys, err)
+		}
+
+		err := company.CheckLevel(doc, level.Six)
+		if errcode.Is(err, errcode.NeedsUpgrade) != (want != "") || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s at level 6: got %v, want %q", keys, err, want)
+		}
 	}
 }

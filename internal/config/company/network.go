@@ -15,7 +15,7 @@ import (
 // notHosts are valid names that were surely meant as a setting.
 var notHosts = []string{"none", "all", "any", "host", "true", "false", "yes", "no", "on", "off"}
 
-// readNetwork reads the hosts that a role's programs may reach. Call it after confine has been read.
+// readNetwork reads the hosts that a role's programs may reach.
 func (r *Role) readNetwork(fields strictyaml.Map) {
 	n, ok := fields.Get("network")
 	if !ok {
@@ -24,9 +24,6 @@ func (r *Role) readNetwork(fields strictyaml.Map) {
 	if _, hasSandbox := fields.Get("sandbox"); !hasSandbox && !r.Runner.Traits().Program {
 		n.Refuse("is only for programs, agents and sandboxes; MCP servers and models keep the node's network", "remove network")
 		return
-	}
-	if !r.Confine {
-		n.Refuse("only a confined program can be kept off the network", "add confine: bwrap, or remove network")
 	}
 	r.Network = &events.NetworkSpec{}
 	if isWord(n, "none") {

@@ -16,7 +16,7 @@ func TestNetworkIsRead(t *testing.T) {
 		`a.com`: "&{[a.com]}",
 		`[A.com., "*.b.com:22", "localhost:8080"]`: "&{[a.com *.b.com:22 localhost:8080]}",
 	} {
-		c, err := company.Parse("f", riskDocument("", "AGENT, confine: bwrap, sandbox: {command: [sh]}, network: "+value))
+		c, err := company.Parse("f", riskDocument("", "AGENT, sandbox: {command: [sh]}, network: "+value))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -28,15 +28,13 @@ func TestNetworkIsRead(t *testing.T) {
 
 func TestNetworkIsRefused(t *testing.T) {
 	for role, want := range map[string]string{
-		"AGENT, network: none":                                 "add confine: bwrap",
-		"AGENT, user: a, network: [a.com]":                     "add confine: bwrap",
-		"kind: human, network: none":                           "a human has no programs",
-		"MODEL, servers: [web], confine: bwrap, network: none": "MCP servers and models keep the node's network",
-		"AGENT, confine: bwrap, network: null":                 "roles[0].network",
-		"AGENT, confine: bwrap, network: [a.com, none]":        "network[1]: none is not a host",
-		"AGENT, confine: bwrap, network: ['https://a.com']":    "has no scheme",
-		"AGENT, confine: bwrap, network: off":                  "off is not a host",
-		"AGENT, confine: bwrap, network: ['*']":                "* stands only for the beginning",
+		"kind: human, network: none":           "a human has no programs",
+		"MODEL, servers: [web], network: none": "MCP servers and models keep the node's network",
+		"AGENT, network: null":                 "roles[0].network",
+		"AGENT, network: [a.com, none]":        "network[1]: none is not a host",
+		"AGENT, network: ['https://a.com']":    "has no scheme",
+		"AGENT, network: off":                  "off is not a host",
+		"AGENT, network: ['*']":                "* stands only for the beginning",
 	} {
 		if _, err := company.Parse("f", riskDocument("", role)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", role, err, want)

@@ -200,7 +200,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.FieldsOr(roleFix, "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "network", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl",
+	fields, ok := n.Retiring("confine").FieldsOr(roleFix, "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "network", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl",
 		"rules", "bind", "issuers", "approval_titles", "escalate_to", "escalate_within", "language", "texts", "documents", "prompt_editors", "repository",
 	)
 	if !ok {

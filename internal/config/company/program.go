@@ -37,13 +37,8 @@ func readProgramOf(role *Role, fields strictyaml.Map) {
 	if n, ok := fields.Get("limits"); ok {
 		role.Limits = readLimits(n)
 	}
-	if n, ok := fields.Get("confine"); ok {
-		role.Confine = true
-		if with, ok := n.Word("bwrap", strict); ok && with != "bwrap" && with != strict {
-			n.Refuse(strictyaml.Quote(with)+" cannot confine a program", "write bwrap or strict, or remove confine")
-		}
-	}
 
+	role.readConfine(fields)
 	role.readNetwork(fields)
 	role.checkServiceSecrets(fields)
 	role.checkFolders(fields)

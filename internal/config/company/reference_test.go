@@ -14,6 +14,9 @@ import (
 // unknownKey is a key that no document has.
 const unknownKey = "qqqqqqqqqqqqqqqqqqqqqqqq"
 
+// retiredKey is read, but neither the parser's messages nor the manual tell of it.
+const retiredKey = "roles[].confine"
+
 // keysAt returns the keys that a document can have where around has its %, as the parser tells somebody who
 // wrote another one there. known is false if there is no map, or one with keys of the reader's own.
 func keysAt(t *testing.T, around string) (keys []string, known bool) {

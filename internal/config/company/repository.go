@@ -64,7 +64,7 @@ func (r *Role) readRepository(role strictyaml.Map) {
 	case !r.Sandbox.Local():
 		n.Refuse("works only with a local sandbox, because the node's proxy holds the token", "remove sandbox.provider or repository")
 	case r.Network == nil:
-		n.Refuse("needs the role's network, whose proxy lets the sandbox clone", "add confine: strict and network: none to the role, or list the other hosts that the command needs")
+		n.Refuse("needs the role's network, whose proxy lets the sandbox clone", "add network: none to the role, or list the other hosts that the command needs")
 	}
 	if repo == nil || r.Sandbox == nil {
 		return

@@ -22,13 +22,12 @@ type Risk struct {
 // Risks returns those that follow from the company alone. Warnings has them with their places in the document.
 func (c Company) Risks() []Risk {
 	// Each role is looked up in these, since a company may have thousands.
-	agents := c.unconfinedAgents()
 	programs := c.programsByDir()
 	guarded := c.guardedServers()
 
-	risks := c.tokenRisks()
+	var risks []Risk
 	for _, r := range c.Roles {
-		risks = append(risks, slices.Concat(r.serverRisks(agents), r.dirRisks(programs), r.networkRisks(), r.homeRisks(), r.bypassRisks(guarded))...)
+		risks = append(risks, slices.Concat(r.serverRisks(), r.dirRisks(programs), r.networkRisks(), r.bypassRisks(guarded))...)
 	}
 	return slices.Concat(risks, c.colleagueRisks(), c.ruleRisks())
 }
@@ -62,70 +61,20 @@ func (r Role) RunsUnisolated() bool {
 	return r.runsAgent() && !r.isolated() && !onlyDemo
 }
 
-// tokenRisks returns what an agent could do with the node's token.
-func (c Company) tokenRisks() (risks []Risk) {
-	i := slices.IndexFunc(c.Roles, func(r Role) bool { return r.runsAgent() && !r.isolated() })
-	if i < 0 {
-		return nil
-	}
-	add := func(handle, key, can string) {
-		risks = append(risks, Risk{handle, key, "the agent of " + c.Roles[i].Handle + " can read the node's token, and " + can + " with it", "set user or confine on every role that runs a program"})
-	}
-	if len(c.Budget) > 0 {
-		add("", "budget", "apply a higher budget")
-	} else if j := slices.IndexFunc(c.Roles, func(r Role) bool { return len(r.Budget) > 0 }); j >= 0 {
-		add(c.Roles[j].Handle, "budget", "apply a higher budget")
-	}
-	for _, r := range c.Roles {
-		if len(r.Approve) > 0 {
-			add(r.Handle, "approve", "approve calls")
-		}
-		if len(r.Rules) > 0 {
-			add(r.Handle, "rules", "apply other rules")
-		}
-		if len(r.Bind) > 0 {
-			add(r.Handle, "bind", "remove the bindings")
-		}
-	}
-	return risks
-}
-
-// unconfinedAgents returns, by user, the first role whose agent runs as that user and is not confined.
-func (c Company) unconfinedAgents() map[string]string {
-	handles := map[string]string{}
-	for _, r := range slices.Backward(c.Roles) {
-		if r.User != "" && !r.Confine && r.runsAgent() {
-			handles[r.User] = r.Handle
-		}
-	}
-	return handles
-}
-
-// serverRisks returns how the role's stdio servers could expose the node, or their own secrets.
-func (r Role) serverRisks(agents map[string]string) (risks []Risk) {
-	add := func(why, fix string) { risks = append(risks, Risk{r.Handle, "servers", why, fix}) }
+// serverRisks returns how the role's stdio servers could expose their secrets to its agent.
+func (r Role) serverRisks() (risks []Risk) {
 	for _, s := range r.Servers {
-		if s.URL == "" && !r.isolated() && len(r.Runner.Models()) > 0 {
-			add("the server "+s.Name+" can read the node's token and secrets, and the model chooses its arguments", "set user or confine on this role")
-		}
-		if !r.isolated() || !s.hasSecretEnv() {
-			continue
-		}
-		if s.UsesSeatDir() && len(r.program()) > 0 {
-			add("the server "+s.Name+" has a secret and shares "+SeatDir+" with the agent, which can leave code or links there",
-				"give the secret and the folder to different servers")
-		}
-		if agent, found := agents[r.User]; found {
-			add("the server "+s.Name+" has a secret and the same user as the agent of "+agent+", which can signal it, for example to open a debugger",
-				"set confine on "+agent+" too, or reach the server by url")
+		if s.hasSecretEnv() && s.UsesSeatDir() && len(r.program()) > 0 {
+			risks = append(risks, Risk{r.Handle, "servers", "the server " + s.Name + " has a secret and shares " + SeatDir + " with the agent, which can leave code or links there",
+				"give the secret and the folder to different servers"})
 		}
 	}
 	return risks
 }
 
-// dirRisks returns the first program that an isolated role could replace, to run it with rights that the role lacks.
+// dirRisks returns the first program that the role could replace, to run it with rights that the role lacks.
 func (r Role) dirRisks(programs map[string][]ownedProgram) []Risk {
-	if r.Dir == "" || !r.isolated() {
+	if r.Dir == "" {
 		return nil
 	}
 	dir := strings.TrimSuffix(filepath.Clean(r.Dir), "/") + "/"

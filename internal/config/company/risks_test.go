@@ -27,13 +27,10 @@ func TestRisksAreWarnedOf(t *testing.T) {
 	)
 	for _, c := range []struct{ settings, roles, want string }{
 		{"", "AGENT, servers: [files]", ""},
-		{"", "AGENT, approve: [send]", "roles[0].approve: the agent of a can read the node's token"},
-		{"", "MODEL, " + budget + " | AGENT", "roles[0].budget: the agent of b can read the node's token"},
-		{budget, "MODEL, sandbox: {command: [sh]}", "company.budget: the agent of a"},
-		{budget, "AGENT, confine: bwrap, " + budget + " | AGENT, user: b", ""},
-
-		{"", "MODEL, servers: [web, files]", "roles[0].servers: the server files can read the node's token"},
-		{"", "MODEL, servers: [files], confine: bwrap | MODEL, servers: [files], user: b", ""},
+		{"", "AGENT, approve: [send]", ""},
+		{"", "MODEL, " + budget + " | AGENT", ""},
+		{budget, "MODEL, sandbox: {command: [sh]}", ""},
+		{"", "MODEL, servers: [web, files]", ""},
 
 		{"", approver, "roles[1].servers: b can call web__refund without the approval that a needs"},
 		{"", approver + ", tools: {web: [re*]}", "b can call web__refund"},
@@ -44,18 +41,18 @@ func TestRisksAreWarnedOf(t *testing.T) {
 		{"", "MODEL, servers: [web], approve: ['*'] | MODEL, servers: [web], tools: {web: [order]}", "b can call web__order"},
 		{"", "MODEL, servers: [web], approve: [send] | MODEL, servers: [web]", ""},
 
-		{"", secret + "AGENT, confine: bwrap, user: a, servers: [pay, files]", ""},
-		{"", secret + "AGENT, confine: bwrap, servers: [both]", "the server both has a secret and shares ${seat:dir}"},
-		{"", secret + "AGENT, user: a, servers: [pay]", "the same user as the agent of a"},
-		{"", secret + "MODEL, user: a, servers: [pay] | AGENT, user: a", "the same user as the agent of b"},
+		{"", secret + "AGENT, user: a, servers: [pay, files]", ""},
+		{"", secret + "AGENT, servers: [both]", "the server both has a secret and shares ${seat:dir}"},
+		{"", secret + "AGENT, user: a, servers: [pay]", ""},
+		{"", secret + "MODEL, user: a, servers: [pay] | AGENT, user: a", ""},
 
-		{"", "MODEL, confine: bwrap, network: none, sandbox: {command: [sh], provider: [host]}", "roles[0].sandbox: network does not apply to a sandbox.provider"},
-		{"", "MODEL, confine: bwrap, network: none, sandbox: {command: [sh]}", ""},
+		{"", "MODEL, network: none, sandbox: {command: [sh], provider: [host]}", "roles[0].sandbox: network does not apply to a sandbox.provider"},
+		{"", "MODEL, network: none, sandbox: {command: [sh]}", ""},
 
-		{"", "AGENT, confine: bwrap, dir: /srv/ | runner: {exec: [/srv/bin/b]}", `roles[0].dir: dir holds "/srv/bin/b"`},
+		{"", "AGENT, dir: /srv/ | runner: {exec: [/srv/bin/b]}", `roles[0].dir: dir holds "/srv/bin/b"`},
 		{"", "AGENT, user: a, dir: /srv/tools, servers: [files]", "can change what the server files runs"},
-		{"", "AGENT, confine: bwrap, dir: /srv/data, servers: [files]", ""},
-		{"", "runner: {exec: [/srv/a/run]}, confine: bwrap, dir: /srv/a | runner: {exec: [/srv/ab/run]}", ""},
+		{"", "AGENT, dir: /srv/data, servers: [files]", ""},
+		{"", "runner: {exec: [/srv/a/run]}, dir: /srv/a | runner: {exec: [/srv/ab/run]}", ""},
 	} {
 		doc := riskDocument(c.settings, c.roles)
 		if _, err := company.Parse("f", doc); err != nil {

@@ -23,7 +23,7 @@ func readSandboxModel(s *events.SandboxSpec, fields strictyaml.Map, declared map
 	case !s.Local():
 		n.Refuse("works only in a local sandbox, because the node's proxy holds the key", "remove provider or model_provider")
 	case s.Network == nil:
-		n.Refuse("needs the role's network, whose proxy attaches the key", "add confine: bwrap and network: none to the role, or list the other hosts that the command needs")
+		n.Refuse("needs the role's network, whose proxy attaches the key", "add network: none to the role, or list the other hosts that the command needs")
 	}
 
 	p := providerOf(n, declared)

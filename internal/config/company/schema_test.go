@@ -19,7 +19,7 @@ func schemaKeys(t *testing.T, path string, s *jsonschema.Schema) (all []string) 
 	}
 	for key, child := range s.Properties {
 		at := strings.TrimPrefix(path+"."+key, ".")
-		if child.Description == "" {
+		if child.Description == "" && at != retiredKey {
 			t.Errorf("%s has no description in internal/config/companyschema", at)
 		}
 		all = append(append(all, at), schemaKeys(t, at, child)...)
@@ -36,7 +36,8 @@ func TestJSONSchemaHasTheKeysOfTheParser(t *testing.T) {
 	if err := json.Unmarshal([]byte(companyschema.JSON()), &s); err != nil {
 		t.Fatal(err)
 	}
-	described, parsed := schemaKeys(t, "", &s), allKeys(t, "", "%")
+	described := schemaKeys(t, "", &s)
+	parsed := append(allKeys(t, "", "%"), retiredKey)
 	for _, key := range parsed {
 		if !slices.Contains(described, key) {
 			t.Errorf("add %s to internal/config/companyschema, and run make golden", key)

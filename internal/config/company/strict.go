@@ -5,31 +5,44 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/runners"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
-// strict is the value of confine that also hides the home folder and the node's working directory.
+// strict is the value of confine that sandbox.read needs below feature level 7.
 const strict = "strict"
+
+// readConfine reads a key that the manual does not have, because this build isolates every program. Stored revisions have
+// it, and nodes below feature level 7 obey it.
+func (r *Role) readConfine(role strictyaml.Map) {
+	n, has := role.Get("confine")
+	if !has {
+		return
+	}
+
+	r.Confine = true
+	if with, ok := n.Word("bwrap", strict); ok && with != "bwrap" && with != strict {
+		n.Refuse(strictyaml.Quote(with)+" cannot confine a program", removeConfine)
+	}
+}
+
+const removeConfine = "remove confine; programs are isolated without it"
 
 // readStrict reads `confine: strict` into the role's sandbox, which must have been read.
 func (r *Role) readStrict(role strictyaml.Map) {
 	n, has := role.Get("confine")
 	if !has || !isWord(n, strict) {
-		sandbox, _ := role.Get("sandbox")
-		if r.Sandbox != nil && r.Sandbox.Read != nil {
-			placesAt(sandbox, "read")[0].Refuse("is only for confine: strict", "set confine: strict on the role, or remove read")
-		}
 		return
 	}
 
 	switch {
 	case r.Runner.kind != runners.Sandbox:
-		n.Refuse("strict needs a runner that hands each mail to the sandbox", "write runner: {sandbox: {}}, or confine: bwrap")
+		n.Refuse("strict needs a runner that hands each mail to the sandbox", removeConfine)
 	case r.Sandbox == nil: // checkToolless has asked for one
 	case !r.Sandbox.Local():
-		n.Refuse("strict works only with a local sandbox", "remove sandbox.provider, or write confine: bwrap")
+		n.Refuse("strict works only with a local sandbox", "remove confine")
 	default:
 		r.Sandbox.Strict = true
 	}
@@ -38,10 +51,13 @@ func (r *Role) readStrict(role strictyaml.Map) {
 var homeVariable = lazy.Regexp(`^\$(HOME|\{HOME\})(/|$)`)
 
 // readShown reads sandbox.read, and returns nil without that key. The node that hosts a sandbox replaces the ~ of a path.
-func readShown(sandbox strictyaml.Map) []string {
+func readShown(sandbox strictyaml.Map, s *events.SandboxSpec) []string {
 	n, has := sandbox.Get("read")
 	if !has {
 		return nil
+	}
+	if !s.Local() {
+		n.Refuse("works only in a local sandbox, because it names the node's files", "remove provider or read")
 	}
 
 	paths := []string{}
@@ -58,7 +74,7 @@ func readShown(sandbox strictyaml.Map) []string {
 		whole := strings.HasPrefix(clean, "/") || strings.HasPrefix(text, "~/")
 		switch {
 		case clean == "~" || clean == "/":
-			entry.Refuse(quoted+" would show all that strict hides", "name the folders that the command needs, such as ~/.nvm")
+			entry.Refuse(quoted+" would show all that isolation hides", "name the folders that the command needs, such as ~/.nvm")
 		case !whole || slices.Contains(strings.Split(text, "/"), "..") || strings.ContainsRune(text, 0):
 			entry.Refuse(quoted+" is not the whole path of a file or folder", "write one such as ~/.nvm or /home/ada/tools, without ..")
 		case strings.ContainsAny(text, "*$"):
@@ -68,17 +84,4 @@ func readShown(sandbox strictyaml.Map) []string {
 	}
 
 	return paths
-}
-
-// homeRisks returns that the command of a repository can read the home folder, since what it prints is published.
-func (r Role) homeRisks() []Risk {
-	if r.Sandbox == nil || r.Sandbox.Repository == nil || r.Sandbox.Strict {
-		return nil
-	}
-
-	return []Risk{{
-		r.Handle, "confine",
-		"the command of " + r.Handle + " can read the home folder of the node's user, such as ~/.ssh, and what it prints becomes a comment on the forge",
-		"write confine: strict, and list in sandbox.read what the command needs from there",
-	}}
 }

@@ -43,9 +43,10 @@ func TestKeysOfStrictSandboxes(t *testing.T) {
 		strictRole + "provider: [p]}":      "only with a local sandbox",
 
 		"runner: {sandbox: {}}, confine: strict":                                     "beside runner",
-		"runner: {exec: [a]}, confine: strict, sandbox: {command: [a]}":              "write runner: {sandbox: {}}",
-		"runner: {sandbox: {}}, confine: bwrap, sandbox: {command: [a], read: [/a]}": "only for confine: strict",
-		"runner: {sandbox: {}}, sandbox: {command: [a], read: [/a]}":                 "only for confine: strict",
+		"runner: {exec: [a]}, confine: strict, sandbox: {command: [a]}":              "remove confine",
+		"runner: {sandbox: {}}, confine: bwrap, sandbox: {command: [a], read: [/a]}": "<nil>",
+		"runner: {sandbox: {}}, sandbox: {command: [a], read: [/a]}":                 "<nil>",
+		"runner: {exec: [a]}, sandbox: {command: [a], read: [/a], provider: [p]}":    "read: works only in a local sandbox",
 	} {
 		_, err := company.Parse("company.yaml", oneRoleWith(keys))
 		if !strings.Contains(fmt.Sprint(err), want) {
@@ -57,7 +58,8 @@ func TestKeysOfStrictSandboxes(t *testing.T) {
 func TestWarningsOfStrict(t *testing.T) {
 	const repository = `runner: {sandbox: {}}, network: none, sandbox: {command: [a]}, repository: {url: "https://github.com/a/b", token: t, label: l}`
 	for keys, want := range map[string]string{
-		repository + ", confine: bwrap":    "write confine: strict",
+		repository:                         "",
+		repository + ", confine: bwrap":    "",
 		repository + ", confine: strict":   "",
 		strictRole + `read: ["~/.nvm/*"]}`: "are not replaced",
 		strictRole + "read: [~/.nvm]}":     "",

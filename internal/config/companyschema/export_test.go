@@ -42,11 +42,16 @@ func unset(parent node, k key) string {
 	return "none"
 }
 
-// rowsBelow returns a row for each key below path. A key that refers to the keys of another has no rows below it.
+// rowsBelow returns a row for each key below path. A key that refers to the keys of another has no rows below it, and
+// one without a description has no row.
 func rowsBelow(path string, n node) (rows []string) {
 	for _, k := range n.entry().keys {
 		at := strings.TrimPrefix(path+"."+k.name, ".")
 		meaning := k.value.entry().meaning
+		if meaning == "" {
+			continue
+		}
+
 		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %s |\n", at, kind(k.value), unset(n, k), meaning))
 		if !strings.Contains(meaning, "with the keys of `") {
 			rows = append(rows, rowsBelow(at, k.value)...)

@@ -42,18 +42,18 @@ func seatKeys() keys {
 		{"env", mapOf(scalar).unset("`{}`").
 			doc("adds to the environment of the runner's program: 64 variables of 32 KiB at most, none beginning with `TENURE_`. Values can have `${secret:NAME}`")},
 		{"user", scalar.unset("the node's user").
-			doc("[who runs](isolation.md#user-and-confine) the seat's programs and servers: a name, or a number in quotes. Not root")},
+			doc("[who runs](isolation.md#user) the seat's programs and servers: a name, or a number in quotes. Not root")},
 		{"dir", text.matching("^/", "Write an absolute path, such as /srv/work.").unset("depends on the runner").
-			doc("the absolute working directory of the runner's program. The default is the node's working directory for `exec`, and the seat's folder for coding agents and isolated programs. Without `dir`, `concurrency` gives [each running turn its own folder](turns.md#processes-and-folders), and `runner.session` gives each conversation one")},
+			doc("the absolute working directory of the runner's program, which may write there. All of the seat's turns share it. Without `dir`, [the node chooses the folder](turns.md#processes-and-folders)")},
 		{"limits", object(keys{
 			{"memory", size.unset("no limit").doc("how much memory they may use, such as `500MB` or `2GB`, 1 MB at least; also `MiB` and `GiB`")},
 			{"cpu", cpu.unset("no limit").doc("how many processors they may use: 0.01 to 1024")},
 			{"processes", integer(1, 1_000_000).unset("no limit").doc("how many processes and threads they may have: 1 to 1000000")},
 		}).unset("`{}`").doc("[resource limits](isolation.md#limits) for the program and each MCP server")},
-		{"confine", enum("bwrap", "strict").
-			doc("`bwrap` [hides](isolation.md#what-confine-protects) the node and other seats from the seat's programs and servers. `strict` [hides more](isolation.md#confine-strict), and needs `runner.sandbox` and a local sandbox")},
+		// Files that have this key stay valid. It has no description, and so no row in the manual.
+		{"confine", enum("bwrap", "strict").with("doNotSuggest", true)},
 		{"network", oneOrMore(scalar).unset("no limit").
-			doc("the only [hosts](#network) that the seat's program and local sandbox can reach: 128 at most, or `none`. Needs `confine`")},
+			doc("the only [hosts](#network) that the seat's program and local sandbox can reach: 128 at most, or `none`. Needs [bubblewrap](isolation.md#bubblewrap-and-landlock)")},
 		{"servers", oneOrMore(handle).unset("`[]`").doc("names of the `servers` whose tools the seat's agent can call: 16 at most. Not with `echo`")},
 		{"seat_tools", oneOrMore(enum(seatTools()...)).unset("all, with [exceptions](turns.md#which-tools-a-seat-has)").doc("the [built-in tools](turns.md#tools) that the agent is offered; `[]` for none")},
 		{"documents", oneOrMore(text.like("help/")).
@@ -114,13 +114,13 @@ func jobKeys() keys {
 			{"cache", size.
 				doc("how much the role's launches may keep in [a cache](isolation.md#the-cache) on each node, such as `20GB`. Not with `provider`")},
 			{"provider", oneOrMore(scalar).byDefault("local").
-				doc("[a program that hosts sandboxes](jobs.md#providers), and its arguments. A local sandbox runs on a node, under the role's `user`, `limits`, `confine` and `network`")},
+				doc("[a program that hosts sandboxes](jobs.md#providers), and its arguments. A local sandbox runs on a node, under the role's `user`, `limits` and `network`")},
 			{"model_provider", scalar.
 				doc("one of `providers`, or `anthropic` or `openai`, which the command asks through [a proxy](jobs.md#the-model-proxy). Needs `network`, and under a `usd` cap the role's `price`. Not with `provider`")},
 			{"models", oneOrMore(scalar).
 				doc("up to 16 [models that the command may ask](jobs.md#which-model-the-command-asks). Only with `model_provider`")},
 			{"read", oneOrMore(text.matching(`^(/|~/|\$HOME/|\$\{HOME\}/)`, "Write a path such as ~/.nvm or /home/ada/tools.")).
-				doc("files and folders that the command [can still read](isolation.md#confine-strict), each as an absolute path or beginning with `~/`. Only with `confine: strict`")},
+				doc("files and folders that the command [can read](isolation.md#show-more) although isolation hides them, each as an absolute path or beginning with `~/`. Not with `provider`")},
 			{"env", mapOf(scalar).unset("`{}`").doc("the command's variables. Values can have `${secret:NAME}`")},
 			{"timeout", duration.byDefault("24h").doc("how long one launch may run")},
 			{"keep", duration.unset("`30m`, or `168h` if local").doc("how long the sandbox is kept while its question is open")},

@@ -37,13 +37,20 @@ func (n Place) FieldsOr(fix func(key string) string, keys ...string) (f Map, ok 
 		return f, false
 	}
 	for _, e := range n.unique() {
-		if !slices.Contains(keys, e.key) {
+		isRetired := n.retired != "" && e.key == n.retired
+		if !isRetired && !slices.Contains(keys, e.key) {
 			n.refuseKey(e, "is not a known key", cmp.Or(fix(e.key), unknownFix(e, keys)))
 			continue
 		}
 		f.known[e.key] = n.child(e)
 	}
 	return f, true
+}
+
+// Retiring returns n with one more key that Fields accepts, but never suggests.
+func (n Place) Retiring(key string) Place {
+	n.retired = key
+	return n
 }
 
 // Get returns the value of key; ok is false when it is not there.

@@ -20,6 +20,8 @@ type Place struct {
 	v      *value
 	path   string
 	report *ProblemReport
+
+	retired string // see Retiring
 }
 
 // Line is the node's line, 1-based.

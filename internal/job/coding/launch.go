@@ -45,7 +45,7 @@ func refuseSpec(j job.Record, spec *events.SandboxSpec) string {
 
 // sameFiles reports whether a launch under one spec can go on in the directory of a launch under the other.
 func sameFiles(a, b *events.SandboxSpec) bool {
-	return slices.Equal(a.Command, b.Command) && a.User == b.User && a.Confine == b.Confine && repositoryURL(a) == repositoryURL(b)
+	return slices.Equal(a.Command, b.Command) && a.User == b.User && repositoryURL(a) == repositoryURL(b)
 }
 
 // reusable reports whether the sandbox of the last launch of j is still there, and fits a spec.
