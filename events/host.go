@@ -60,7 +60,7 @@ type TriggerSkipped struct {
 	Owner   Incarnation `json:"owner"`
 	EventID string      `json:"event_id"`
 	Why     SkipReason  `json:"why"`
-	Detail  string      `json:"detail,omitempty"`
+	Detail  string      `json:"detail,omitempty"` // up to release 0.6.0, also the error text of an agent
 	Kept
 }
 

@@ -201,6 +201,8 @@ type JobExchange struct {
 	Launch   int     `json:"launch,omitempty"` // that asked
 	Question JobData `json:"question"`
 	Answer   JobData `json:"answer,omitzero"`
+	// By is the token or the human role whose words Answer has. Release 0.6.0 wrote none.
+	By string `json:"by,omitempty"`
 }
 
 // JobLaunch is one launch of a job's command.

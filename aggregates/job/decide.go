@@ -55,6 +55,9 @@ type Decision struct {
 	Revision uint64 `json:"-"`
 }
 
+// KeepsReason reports whether the job stores the reason for such a decision.
+func (v Verb) KeepsReason() bool { return v == Deny || v == Cancel }
+
 // Access returns the role with which d is made.
 func (d Decision) Access() identity.Access {
 	switch {
@@ -130,7 +133,8 @@ func answer(j Record, d Decision, now time.Time) (Record, bool, error) {
 		return j, false, wrongState(j, "its open question is from an earlier launch")
 	}
 	j.Exchanges = slices.Clone(j.Exchanges)
-	j.Exchanges[i].Answer, j.By = Text(d.Text), d.By
+	j.Exchanges[i].Answer = Text(d.Text)
+	j.Exchanges[i].By, j.By = d.By, d.By
 	if TraitsOf(j.Kind).Asks {
 		j.Outcome = events.JobAnswered
 	}
@@ -201,7 +205,11 @@ func AnswerByMail(j Record, m events.Mail, human string, now time.Time) (Record,
 		data.Text = string(m.Data)
 	}
 	j.Mail = append(slices.Clip(j.Mail), events.JobMail{EventIDs: []string{m.ID}, Attachments: m.Attachments})
-	j, _, err := answer(j, Decision{Text: data.Text, By: cmp.Or(m.Actor, human)}, now)
+	j, changed, err := answer(j, Decision{Text: data.Text, By: cmp.Or(m.Actor, human)}, now)
+	if changed {
+		j.Exchanges[len(j.Exchanges)-1].By = human // an erasure of her must find what a token has sent in her name
+	}
+
 	return j, err
 }
 

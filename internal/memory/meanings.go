@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/internal/lib/textsearch"
 )
@@ -89,7 +90,7 @@ func (m *meanings) ask(ctx context.Context, texts []string) ([]textsearch.Vector
 	var later *llm.LaterError
 	if errors.As(err, &later) {
 		rest := min(max(later.After, restMin), restMax)
-		m.log.Warn("embeddings_unavailable", "err", err, "again_in", rest,
+		m.log.Warn("embeddings_unavailable", "err", logsafe.Own(m.log, err), "again_in", rest,
 			"do", "nothing if it passes; else look at the endpoint and at the section embeddings of the node file. Meanwhile memories are searched by words")
 		m.mu.Lock()
 		m.rests = time.Now().Add(rest)

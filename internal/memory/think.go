@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/internal/memory/learning"
 	"github.com/seat-tenure/tenure/projections/knowledge"
@@ -131,7 +132,7 @@ func (s *seat) word(ctx context.Context, knows *knowledge.Seat, changes []knowle
 		changes[i].Event = e
 	}
 	if failed != nil {
-		s.Log.Warn("summaries_not_worded", "err", failed, "do", "nothing: the summaries have their counts")
+		s.Log.Warn("summaries_not_worded", "err", logsafe.Err(s.Log, failed, logsafe.Withheld), "do", "nothing: the summaries have their counts")
 	}
 }
 

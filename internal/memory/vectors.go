@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
@@ -65,7 +66,7 @@ func (m *Memories) fill(ctx context.Context) {
 			size /= 2
 		default:
 			todo[0].putAside(todo[0].id)
-			todo[0].Log.Warn("memory_text_refused", "row", todo[0].id, "err", err, "do", "nothing: the row is found by its words, and asked for again after an hour")
+			todo[0].Log.Warn("memory_text_refused", "row", todo[0].id, "err", logsafe.Own(todo[0].Log, err), "do", "nothing: the row is found by its words, and asked for again after an hour")
 			return
 		}
 	}

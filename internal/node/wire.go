@@ -42,7 +42,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	files, attachmentsModule := n.wireAttachments(memories, allowances, notices)
 	programs, programsModule := n.wirePrograms()
 	sessions, sessionsModule := n.wireSessions(memories)
-	servers, serversModule := n.wireMCP(ctx, alarms.Report)
+	servers, serversModule := n.wireMCP(ctx, alarms.Report, transcripts)
 	estate, estateModule := n.wireEstate(posture, meter, backups, asker)
 	erasureModule := n.wireErasure(channels, notices, memories, jobs, steps, transcripts, sessions, conversations)
 

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
@@ -40,7 +41,7 @@ func (w *Worker) openDocuments(ctx context.Context, t *Turn) {
 	switch {
 	case err != nil:
 		t.Documents, step.Error = documentsUnknown, err.Error()
-		w.Log.Warn("turn_documents_unread", keySeat, t.Seat, keyErr, err, "do", "see tenure estate status; the agent is told that its documents could not be searched")
+		w.Log.Warn("turn_documents_unread", keySeat, t.Seat, keyErr, logsafe.Own(w.Log, err), "do", "see tenure estate status; the agent is told that its documents could not be searched")
 	case passages == nil:
 		return
 	default:

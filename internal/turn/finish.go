@@ -14,7 +14,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
-	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
 // finish performs the steps of an outcome. It stops at a step that leaves the mail to another try or another node.
@@ -71,7 +70,7 @@ func (w *Worker) perform(ctx context.Context, a *attempt, o outcome, s step) dis
 		a.recorded = w.complete(ctx, m, a.c)
 	case stepReport:
 		for _, id := range a.c.EventIDs {
-			w.report(ctx, m, id, o.Skip, a.c.Why)
+			w.report(ctx, m, id, o.Skip, "") // the completion says why
 		}
 	case stepSettle:
 		return w.settle(ctx, a)
@@ -101,47 +100,6 @@ func (a *attempt) completion(o outcome) events.TurnCompleted {
 		c.Why = events.Shorten(a.err.Error(), runner.MaxWhy)
 	}
 	return c
-}
-
-func (a *attempt) logEnding(o outcome) {
-	var why string
-	if a.err != nil {
-		why = shorten.WithoutFrames(a.err.Error()) // runner_stderr has had them, one to a line
-	}
-
-	switch o.Ending {
-	case EndCompleted:
-	case EndStopped:
-		a.log.Warn(logTurnStopped, keyErr, why)
-	case EndPanicked:
-		p, _ := errors.AsType[*runner.PanicError](a.err)
-		if a.due != nil {
-			a.log.Error(logResumePanicked, "panic", p.Value, "stack", string(p.Stack))
-		} else {
-			a.log.Error(logPanicked, "panic", p.Value, "stack", string(p.Stack))
-		}
-		if a.ran { // in addition, because alerts match the other names
-			a.log.Error(logPhasePanicked, "panic", p.Value, "stack", string(p.Stack))
-		}
-		a.log.Error(logGuardBreach, "kind", "unhandled_exception", keyErr, why)
-	case EndBroke:
-		a.log.Error(logTurnBroke, keyErr, why)
-	case EndMadeWay:
-		a.log.Info(logMadeWay)
-	case EndFenced:
-		a.log.Warn(logTurnFenced, keyErr, why)
-	case EndWaiting:
-		a.log.Warn(logTurnWaits, keyErr, why, "until", a.wait.Until)
-	case EndFailed:
-		switch {
-		case a.tooLong():
-			a.log.Warn(logReplyDropped, keyErr, why)
-		case o.Recorded != "":
-			a.log.Warn(logTurnDeclined, keyErr, why)
-		default:
-			a.log.Warn(logTurnFailed, keyErr, why, "again_in", aggregates.Backoff(a.turn.Attempt))
-		}
-	}
 }
 
 // commit stores what outlives the turn, and waits for that as long as the tenure lasts.

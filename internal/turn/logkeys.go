@@ -43,8 +43,7 @@ const (
 
 // Keys of log attributes.
 const (
-	keySeat   = "seat"
-	keyEpoch  = "epoch"
-	keyReason = "reason"
-	keyErr    = "err"
+	keySeat  = "seat"
+	keyEpoch = "epoch"
+	keyErr   = "err"
 )

@@ -26,10 +26,10 @@ func (w *Worker) park(ctx context.Context, b *mailbox, msg events.Message, mail 
 		return v
 	}
 	w.parked()
-	w.Log.Error(logParked, keySeat, p.Handle, keyEpoch, p.Epoch, "mail_seq", msg.Seq, "event", mail.ID, keyReason, p.Reason,
-		"do", "tenure inbox parked "+p.Handle+" shows it; mend what sent it or what runs it, then replay or drop it")
+	w.Log.Error(logParked, keySeat, p.Handle, keyEpoch, p.Epoch, "mail_seq", msg.Seq, "event", mail.ID,
+		"do", "tenure inbox parked "+p.Handle+" says why; mend what sent it or what runs it, then replay or drop it")
 	if mail.ID != "" {
-		w.report(ctx, m, mail.ID, events.SkipParked, p.Reason)
+		w.report(ctx, m, mail.ID, events.SkipParked, "") // the parked mail says why
 	}
 	return b.apologize(ctx, trigger{msg.Seq, mail}, events.OutcomeFailed, p.Reason, nil)
 }

@@ -377,7 +377,7 @@ func unanswered(err error) bool {
 	return false
 }
 
-// report records why no turn is run on the trigger any more.
+// report records why no turn is run on the trigger any more. FLEET keeps detail for good, so it must quote no agent and no mail.
 func (w *Worker) report(ctx context.Context, m *commands.Mailbox, eventID string, why events.SkipReason, detail string) {
 	reporting, cancel := outlast(ctx)
 	defer cancel()

@@ -113,7 +113,8 @@ func TestSlowCodexGivesUpInAnOutage(t *testing.T) {
 	gone.Close()
 	node := (&countingModel{}).seat(t, "codex", t.TempDir(), "", "-c", fmt.Sprintf("model_providers.local.base_url=%q", gone.URL+"/v1"))
 	node.must(nil, "send", "clerk", "--data", "{}")
-	node.await(100*time.Second, "turn_failed.*(?i:connect|sending request)")
+	node.await(100*time.Second, "turn_failed")
+	node.awaitError("clerk", "(?i:connect|sending request)")
 }
 
 // TestSlowCodexKey: with its own provider Codex sends CODEX_API_KEY alone, and the error says so.
@@ -129,10 +130,13 @@ func TestSlowCodexKey(t *testing.T) {
 		m.ServeHTTP(w, r)
 	}))
 	t.Cleanup(openAI.Close)
-	for variable, want := range map[string]string{"CODEX_API_KEY": "turn_completed", "OPENAI_API_KEY": "turn_failed.*CODEX_API_KEY"} {
+	for variable, want := range map[string]string{"CODEX_API_KEY": "turn_completed", "OPENAI_API_KEY": "turn_failed"} {
 		node := (&countingModel{env: variable + ": made-up"}).seat(t, "codex", t.TempDir(), "", "-c", "model_provider=openai", "-c", "openai_base_url="+openAI.URL+"/v1")
 		node.must(nil, "send", "clerk", "--data", "{}")
 		node.await(100*time.Second, want)
+		if want == "turn_failed" {
+			node.awaitError("clerk", "CODEX_API_KEY")
+		}
 	}
 }
 
@@ -141,5 +145,6 @@ func TestSlowCodexWaitsForCredit(t *testing.T) {
 	t.Parallel()
 	node := (&countingModel{script: []string{"unpaid"}}).seat(t, "codex", t.TempDir(), "")
 	node.must(nil, "send", "clerk", "--data", "{}")
-	node.await(100*time.Second, "turn_waits.*402")
+	node.await(100*time.Second, "turn_waits")
+	node.awaitError("clerk", "402")
 }

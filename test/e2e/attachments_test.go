@@ -82,7 +82,7 @@ func TestProgramsGetAttachments(t *testing.T) {
 		handle = "once-confined"
 	}
 	send(handle, "web:ada", "hang")
-	node.await(time.Minute, `msg=runner_stderr .*hanging`)
+	node.awaitStderr(handle, "hanging")
 	if got := send(handle, "web:bob", "bob's", "--wait"); handle == "once-confined" && !strings.Contains(got, `of 1"`) {
 		t.Errorf("beside another scope's turn, it answers %s", got)
 	}

@@ -43,7 +43,7 @@ func TestMultiplexOnANode(t *testing.T) {
 			return string(sent.Completion.Reply)
 		}
 		node.must(nil, "send", seat, "--id", "hang", "--conversation", "hang")
-		node.await(time.Minute, `msg=runner_stderr seat=`+seat+` .*hanging`)
+		node.awaitStderr(seat, "hanging")
 		pid := send("first")
 		if reply := send("question"); !strings.Contains(reply, ending) {
 			t.Errorf("%s replied %s, want %s", seat, reply, ending)

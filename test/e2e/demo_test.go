@@ -16,8 +16,9 @@ func TestDemoTeam(t *testing.T) {
 	t.Parallel()
 	node := startNode(t, "dev", "--ephemeral", "--listen", "127.0.0.1:0")
 	node.must(nil, "send", "lead", "--data", `{"text":"hello"}`)
-	node.await(time.Minute, `msg=turn_failed .*seat=ops .*out of paper`)
-	node.await(time.Minute, `delivers the poster: HELLO`)
+	node.await(time.Minute, `msg=turn_failed .*seat=ops .*tenure seat logs ops`)
+	node.awaitStderr("ops", "out of paper")
+	node.awaitStderr("support", "delivers the poster: HELLO")
 
 	logged, _ := node.Log.From(0)
 	var did []string
@@ -41,7 +42,7 @@ func TestDemoWorksByItself(t *testing.T) {
 	t.Parallel()
 	node := startNode(t, "dev", "--ephemeral", "--listen", "127.0.0.1:0")
 	count := func(args string) int { return strings.Count(node.must(nil, strings.Fields(args+" -o jsonl")...), "\n") }
-	node.await(time.Minute, `asks the owner to approve`)
+	node.awaitStderr("support", "asks the owner to approve")
 	for _, c := range [][2]string{{"deny", "dropped"}, {"approve", "done"}} {
 		node.must(nil, "schedule", "run", "support", "complaints", "--wait")
 		var list struct{ Jobs []apiJob }
@@ -57,7 +58,7 @@ func TestDemoWorksByItself(t *testing.T) {
 			t.Errorf("no task is %s after %s", c[1], j.raw)
 		}
 	}
-	node.await(time.Minute, `delivers the poster: SUMMER SALE`)
+	node.awaitStderr("support", "delivers the poster: SUMMER SALE")
 	if u := node.usage("support"); u.USD == 0 {
 		t.Errorf("got the usage %+v", u)
 	}

@@ -286,6 +286,10 @@ func (f *markedFleet) checkComingBack() {
 var mayRemain = regexp.MustCompile(`^broker/.*/streams/CREWLET_(FLEET|WORK|CURSOR|MAIL|BLOBS|CHATS|MEMORIES)/msgs/\d+\.blk$|^\w+/badger/\d+\.(sst|vlog|mem)$`)
 
 func (f *markedFleet) checkDisks() {
+	if n := f.node.Log.Count(erasedMark); n > 0 {
+		f.t.Errorf("%d lines of the node log have the marker", n)
+	}
+
 	holding := sweepFiles(f.t, f.dir).holding(erasedMark)
 	if others := slices.DeleteFunc(slices.Clone(holding), mayRemain.MatchString); len(others) > 0 || len(holding) == 0 {
 		f.t.Errorf("the marker is in %q; of these the manual does not name %q", holding, others)

@@ -116,7 +116,7 @@ done`})
 	}
 	for i := range kills * each {
 		if send(i); (i+1)%each == 0 {
-			node.await(time.Minute, `msg=runner_stderr .*hanging`)
+			node.awaitStderr(fmt.Sprint("s", (i/each*each+each/2)%2), "hanging")
 			node.Kill()
 			node = startNode(t, args...)
 		}

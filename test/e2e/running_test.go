@@ -160,6 +160,18 @@ func (p *running) awaitReady() {
 	poll.Until(p.t, 10*time.Minute, 100*time.Millisecond, "the node is ready", p.ready) // which fails if the node has ended
 }
 
+// awaitStderr waits until a seat's program has written the pattern, which the node log does not have.
+func (p *running) awaitStderr(seat, pattern string) {
+	p.t.Helper()
+	p.awaitOutput(p.t, 0, pattern, "seat", "logs", seat)
+}
+
+// awaitError waits until the last error of a seat matches the pattern, which the node log does not have.
+func (p *running) awaitError(seat, pattern string) {
+	p.t.Helper()
+	p.awaitOutput(p.t, 0, pattern, "seat", "show", seat, "-o", "json")
+}
+
 // awaitHeld waits until the node's log shows n attached seats since mark.
 func (p *running) awaitHeld(mark, n int, limit time.Duration) {
 	p.t.Helper()

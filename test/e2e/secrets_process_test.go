@@ -33,7 +33,8 @@ func TestSecretsStayUntold(t *testing.T) {
 	if err := os.WriteFile(document, []byte(strings.Replace(string(text), "handle: writer", role, 1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p := startNode(t, "run", "--api-listen", "127.0.0.1:0", "--data-dir", t.TempDir(), "--company", document, "--secrets-dir", secrets, "--seat-sweep-interval", "1s")
+	p := startNode(t, "run", "--api-listen", "127.0.0.1:0", "--data-dir", t.TempDir(), "--company", document, "--secrets-dir", secrets, "--seat-sweep-interval", "1s",
+		"--logging-level", "debug")
 	path := filepath.Join(secrets, "writer-github")
 	p.await(startLimit, `msg=seat_acquire_failed .*writer-github.*write its value into `+path)
 	if err := os.WriteFile(path, []byte(value+"\n"), 0o600); err != nil {
@@ -58,7 +59,7 @@ func TestSecretsStayUntold(t *testing.T) {
 	}
 	p.must(nil, "send", "writer", "--id", "mail-2")
 	fleettest.OpenGate(t, gate, 1)
-	p.await(startLimit, `msg=turn_failed .*401 for Bearer \[secret\]`)
+	p.await(startLimit, `msg=error_text .*401 for Bearer \[secret\]`)
 	for _, ask := range [][]string{
 		{"event", "export"}, {"seat", "show", "writer", "-o", "json"}, {"seat", "logs", "writer"}, {"company", "show", "-o", "json"}, {"inbox", "ls", "writer", "-o", "json"},
 	} {

@@ -146,7 +146,8 @@ func TestInteropAgentsAreMetered(t *testing.T) {
 			}
 			if c.mails == 0 {
 				node.must(nil, "send", "clerk", "--data", "{}")
-				node.await(time.Minute, "turn_waits.*"+c.waits)
+				node.await(time.Minute, "turn_waits")
+				node.awaitError("clerk", c.waits)
 			}
 			u, n := node.usage("clerk"), m.answers.Load()
 			if u.Input != n*answerInput || u.Cached != n*answerCached || u.Output != n*answerOutput || (u.Unreported == 0) != (n > 0) || (u.USD > 0) != (c.agent == "claude-code") {

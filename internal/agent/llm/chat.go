@@ -175,7 +175,7 @@ func (e *Endpoint) read(p protocol, body []byte, position int, endingOf func(str
 	r, err := p.decode(body)
 	switch {
 	case err != nil && e.api != "": // cut off, or the page of a gateway
-		return ChatMessage{}, later("the answer of %s: %w", e.where(), err)
+		return ChatMessage{}, &LaterError{Err: fmt.Errorf("the answer of %s: %w", e.where(), err)}
 	case err != nil:
 		return ChatMessage{}, fmt.Errorf("the answer of %s: %w", e.where(), err)
 	}

@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/agent/llm/answer"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/tracing"
 )
 
@@ -65,7 +66,11 @@ func (e *LaterError) Error() string { return e.Err.Error() }
 
 func (e *LaterError) Unwrap() error { return e.Err }
 
-func later(format string, args ...any) error { return &LaterError{Err: fmt.Errorf(format, args...)} }
+// later returns a *LaterError whose text may be logged, so args must quote neither the request nor the model.
+func later(format string, args ...any) error {
+	err := fmt.Errorf(format, args...)
+	return &LaterError{Err: logsafe.Summarize(err, err.Error())}
+}
 
 // An exchange says how a response is awaited and read.
 type exchange struct {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/agent/llm/answer"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/retryafter"
 )
 
@@ -51,6 +52,8 @@ type refusedError struct {
 	failure  failure
 	tooLarge bool
 }
+
+func (e *refusedError) Unwrap() error { return e.error }
 
 func (e *refusedError) Is(target error) bool {
 	return target == ErrBadRequest || target == ErrContextLength && e.tooLarge || target == ErrNoRepeat && e.failure.final() ||
@@ -141,6 +144,15 @@ func (f failure) status() int {
 	return f.Code
 }
 
+// kindOfError names f without the endpoint's words, which may quote the request.
+func (f failure) kindOfError() string {
+	if f.status() == 0 {
+		return "an error"
+	}
+
+	return "the status " + strconv.Itoa(f.status())
+}
+
 // tryAgain matches how OpenAI names the wait within a stream, where there is no header for it.
 var tryAgain = lazy.Regexp(`try again in ((?:[\d.]+(?:ms|s|m|h))+)`)
 
@@ -214,6 +226,7 @@ func (e *Endpoint) refused(f failure, after time.Duration) error {
 		f.Code, f.Message = http.StatusNotFound, f.Message+" Its paths begin with /v1."
 	}
 	err := fmt.Errorf("%s answers %s%s", e.where(), e.describe(f), e.advice(f))
+	err = logsafe.Summarize(err, fmt.Sprintf("%s answers with %s%s", e.where(), f.kindOfError(), e.advice(f)))
 	if e.api != "" {
 		f.Code, after = f.status(), cmp.Or(after, f.wait())
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 )
 
 // maxPolls bounds the polls in flight to one provider or node. Each has its own limit, so that one that hangs does
@@ -257,7 +258,8 @@ func (w *Waiter) record(r pollResult) (changed bool) {
 	w.Polled(r.status.State)
 	x := r.watch
 	if r.err != nil && x.failure == nil {
-		w.Log.Warn("sandbox_poll_failed", "seat", x.ref.Seat, "job", x.ref.Job, "err", r.err)
+		w.Log.Warn("sandbox_poll_failed", "seat", x.ref.Seat, "job", x.ref.Job, "err", logsafe.Own(w.Log, r.err),
+			"do", "`tenure job logs "+x.ref.Job+"` shows the whole error")
 	}
 	if x.status.State == "" { // the silence may have begun under an earlier waiter
 		x.silence = max(x.silence, r.absent)

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/coding"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -111,7 +112,7 @@ func (s *seat) insist(ctx context.Context, key string, e job.Effect) {
 			return
 		}
 		if first && !errors.Is(err, errOvertaken) {
-			s.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", err)
+			s.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", logsafe.Own(s.log(j), err))
 		}
 	}
 }

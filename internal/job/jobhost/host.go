@@ -355,7 +355,7 @@ func (s *seat) store(ctx context.Context, j job.Record, over string) (uint64, er
 
 func (s *seat) logState(j job.Record) {
 	if j.State == events.JobStuck {
-		s.log(j).Error("job_stuck", "reason", j.Failure, "do", "fix the cause, then run `tenure job retry "+j.ID()+"`")
+		s.log(j).Error("job_stuck", "do", "fix what `tenure job show "+j.ID()+"` names, then run `tenure job retry "+j.ID()+"`")
 		return
 	}
 	s.log(j).Info("job_changed", "kind", j.Kind, "state", j.State, "outcome", j.Outcome, "end", j.End)

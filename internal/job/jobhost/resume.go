@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/lostcalls"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -213,7 +214,7 @@ func (a *attempt) completeMail(ctx context.Context, j job.Record) {
 			continue
 		}
 		if !errors.Is(ctx.Err(), context.Canceled) && !errors.Is(err, runner.ErrFenced) {
-			a.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", err)
+			a.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", logsafe.Own(a.log(j), err))
 		}
 		return
 	}

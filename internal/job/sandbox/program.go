@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/platform"
 )
 
@@ -87,13 +88,16 @@ func call(ctx context.Context, ref Ref, env environment, verb string, req reques
 	redact := newRedactor(env.secrets)
 	stderr := redact.tail(maxWhy)
 	out, err := run(ctx, ref.Spec.Provider, verb, env.provider, req, stderr)
+	summary := fmt.Sprint(err)
 	if err == nil {
+		summary = "its response is an error, or is not valid"
 		status, err = parseResponse(verb, out, redact)
 	} else if said := strings.TrimSpace(stderr.String()); said != "" {
 		err = fmt.Errorf("%w; its stderr ends with %q", err, suffix(said, 300))
 	}
 	if err != nil {
-		return Status{}, fmt.Errorf("provider %s %s: %w", ref.Spec.Provider[0], verb, err)
+		what := "provider " + ref.Spec.Provider[0] + " " + verb
+		return Status{}, logsafe.Summarize(fmt.Errorf("%s: %w", what, err), what+": "+summary)
 	}
 	return status, nil
 }

@@ -67,12 +67,12 @@ func (s *stderrLog) line(text string) {
 		return
 	}
 	s.logged++
-	s.log.Info("runner_stderr", "line", text)
+	s.log.Debug("runner_stderr", "line", text) // it may quote a customer; see package logsafe
 }
 
 func (s *stderrLog) reportSuppressed() {
 	if s.suppressed > 0 {
-		s.log.Warn("runner_stderr_suppressed", "lines", s.suppressed)
+		s.log.Debug("runner_stderr_suppressed", "lines", s.suppressed)
 		s.suppressed = 0
 	}
 }

@@ -199,7 +199,10 @@ func (o *Operator) here(ctx context.Context, name string, do work, by operation.
 	if commands.DryRuns(ctx) {
 		return done, err
 	}
-	args := []any{"command", name, "actor", by.Actor, "reason", by.Reason}
+	args := []any{"command", name, "actor", by.Actor}
+	if a.Job == nil || !a.Job.Verb.KeepsReason() { // else the job has it, where an erasure reaches it
+		args = append(args, "reason", by.Reason)
+	}
 	if a.Handle != "" {
 		args = append(args, "seat", a.Handle)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/config/secret"
 	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 )
 
 // Model is a model that is ready for one request.
@@ -210,7 +211,7 @@ func (r *Route) try(ctx context.Context, l link, ask AskFunc) (llm.ChatMessage, 
 		// A server whose word for a normal end we do not know fails every time, and a fallback would hide that.
 		l.report(later)
 		if l.breaker.failed(later, began, time.Now()) && r.log != nil {
-			r.log.Warn("model_unavailable", "provider", l.provider, "model", l.model, "err", err,
+			r.log.Warn("model_unavailable", "provider", l.provider, "model", l.model, "err", logsafe.Err(r.log, err, logsafe.Withheld),
 				"do", "nothing if it passes, for roles use their fallbacks or wait; else run `tenure provider check`")
 		}
 	}

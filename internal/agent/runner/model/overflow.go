@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 )
 
 const (
@@ -112,7 +113,8 @@ func cloneMessages(said []llm.ChatMessage) []llm.ChatMessage {
 
 func (r *modelRun) logShortened(from int, failure error) {
 	if r.Log != nil {
-		r.Log.Warn("model_request_shortened", "seat", r.req.Seat, "model", r.model, "refused_bytes", from, "sent_bytes", r.route.Size, "err", failure,
+		r.Log.Warn("model_request_shortened", "seat", r.req.Seat, "model", r.model, "refused_bytes", from, "sent_bytes", r.route.Size,
+			"err", logsafe.Err(r.Log, failure, logsafe.Withheld),
 			"do", "lower the role's history, or raise the endpoint's limit: it takes only shorter requests, and does not say so")
 	}
 }

@@ -330,7 +330,8 @@ func (p *keptProgram) wait(keepAlive time.Duration) {
 }
 
 func (p *keptProgram) warnOfOutput(line []byte, do string) {
-	p.log.Warn("runner_output_between_turns", "line", excerptOf(line), "do", do)
+	p.log.Warn("runner_output_between_turns", "do", do+"; `tenure seat logs` has the line")
+	p.exec.wrote(runner.Request{Seat: p.seat.handle, Epoch: p.key.epoch})("on stdout, outside a turn: "+excerptOf(line), false)
 }
 
 // end ends the program and all that it started. Its owner calls it once.

@@ -146,7 +146,7 @@ func execOf(t *testing.T, behaviour ...string) (program.Exec, *record) {
 	return program.Exec{
 		Program: append([]string{self, "behave"}, behaviour...),
 		Timeout: time.Minute,
-		Log:     slog.New(slog.NewTextHandler(log, nil)),
+		Log:     slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Mark:    subprocess.Mark{DataDir: ownDir("data"), Incarnation: "node-0:0123abcd"},
 	}, log
 }

@@ -23,6 +23,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
@@ -152,7 +153,7 @@ func (s *Session) Restart(why string) error {
 	if s == nil {
 		return nil
 	}
-	s.warn(logDropped, why)
+	s.warn(logDropped, logsafe.Err(s.m.Log, errors.New(why), "its agent cannot continue it"))
 	s.id, s.since, s.totals = "", len(s.head.Turns), events.Usage{}
 	s.notices = append(s.notices, noticeRestarted) // without why, which may quote anybody
 	if s.recap != nil {

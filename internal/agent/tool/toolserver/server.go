@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net/url"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool/mcpclient"
 	"github.com/seat-tenure/tenure/internal/config/secret/oauth"
 	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
@@ -197,10 +197,11 @@ func (s *server) connected(ctx context.Context) (*link, error) {
 		now := time.Now()
 		s.deaths = slices.DeleteFunc(s.deaths, func(at time.Time) bool { return now.Sub(at) > deathsFor })
 		if len(s.deaths) >= maxDeaths {
-			return nil, fmt.Errorf("the server %s ended %d times in a minute%s", s.Name, len(s.deaths), s.why)
+			what := fmt.Sprintf("the server %s ended %d times in a minute", s.Name, len(s.deaths))
+			return nil, logsafe.Summarize(errors.New(what+s.why), what)
 		}
 		s.deaths = append(s.deaths, now)
-		s.log.Warn("server_restarted", "why", strings.TrimPrefix(s.why, "; "))
+		s.log.Warn("server_restarted", "hung", hung, "do", "`tenure seat logs` has its stderr")
 	}
 	s.why = ""
 	s.stale.Store(true) // it may be another version now

@@ -32,6 +32,9 @@ func (s *Servers) startThese(ctx context.Context, handle string, epoch uint64, s
 			Command: spec.Command, Dir: spec.Dir, Env: spec.Env, User: spec.User, Limits: spec.Limits, Confined: spec.Confined,
 			Mark: s.mark, Of: owner(handle), Epoch: epoch, Log: srv.log, Hide: srv.hide, Skims: true, MaxLine: mcpclient.MaxMessage,
 		}
+		if s.Wrote != nil {
+			srv.program.Wrote = func(line string, cut bool) { s.Wrote(handle, epoch, "server "+spec.Name+": "+line, cut) }
+		}
 		one.servers = append(one.servers, srv)
 	}
 	err := each(one.servers, func(srv *server) error {

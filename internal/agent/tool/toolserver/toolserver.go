@@ -101,6 +101,8 @@ type Servers struct {
 	Overlap func(handle string) bool
 	// Health, if set, is told whether MCP servers start and list their tools.
 	Health health.Reporter
+	// Wrote, if set, is told each line that a server's program writes to stderr. It must not block.
+	Wrote func(handle string, epoch uint64, line string, cut bool)
 
 	of     func(ctx context.Context, handle string) ([]Spec, error)
 	mark   subprocess.Mark
