@@ -14,6 +14,7 @@ const (
 	Waiting     Place = "waiting"     // mail
 	Parked      Place = "parked"      // mail
 	Jobs        Place = "jobs"
+	Answers     Place = "answers"     // jobs with a person's words, which are blanked
 	WebChats    Place = "web_chats"   // transcripts
 	Flags       Place = "flags"       // marks and notes on replies
 	Completions Place = "completions" // masked, not removed
@@ -31,6 +32,7 @@ var Places = []struct {
 	{Waiting, "mails in inboxes"},
 	{Parked, "parked mails"},
 	{Jobs, "jobs"},
+	{Answers, "jobs with her answers or reasons, blanked"},
 	{WebChats, "transcripts of web chats"},
 	{Flags, "marks and notes on replies"},
 	{Completions, "completions, masked"},
@@ -61,7 +63,7 @@ type Holding struct {
 
 // Holdings lists where customers' data lives. Every stream needs an entry. Receipts quote what is Masked or Unreached.
 var Holdings = []Holding{
-	{string(events.StreamFleet), Masked, "error texts of failed or parked mail, and reasons for replaying or dropping it", "by mail", "for good"},
+	{string(events.StreamFleet), Masked, "reasons for replaying or dropping parked mail, and error texts that release 0.6.0 wrote", "by mail", "for good"},
 	{string(events.StreamCursor), Masked, "the error texts of a seat's newest failed attempts", "by position in MAIL", "until the seat completes another turn"},
 	{string(events.StreamWork), Masked, "replies, senders, conversations and reply addresses", "by mail and chain", "7 days"},
 	{string(events.StreamDead), Removed, "parked mail", "by sender, conversation and chain", ""},
@@ -77,6 +79,8 @@ var Holdings = []Holding{
 	{"views", Removed, "each node's copy of completions and parked mail", "by folding erasure-found, also after downtime", ""},
 	{"conversation index", Removed, "the names and texts that a node searches", "by work, mail and chain, also after downtime", ""},
 	{"transcripts", Removed, "what agents wrote, for `tenure seat logs`", "by seat and mail", ""},
+	{"kept programs", Removed, "what an agent's program has in its memory and its folders between turns", "by seat", ""},
+	{"caches", Removed, "what the sandboxes of a role share", "by seat, also after downtime", ""},
 	{"data files", Masked, "bytes of deleted records in the files of brokers and views", "", "until those are compacted, or replaced by restoring a new backup"},
 	{"estate copies", Unreached, "each data node's copy of shared tasks, pages and files", "", "as long as those"},
 	{"shared memory", Unreached, "memory without a scope, into which turns of several customers were merged", "", "until `tenure memory forget`"},
@@ -85,9 +89,9 @@ var Holdings = []Holding{
 	{"totals", Unreached, "what a verified user's calls add up to under a rule with a total, by a digest of the id", "", "until a node holds the seat a day after the total's period"},
 	{"blocks", Unreached, "a keyed digest of a sender who is or was blocked", "", "for good; the block stays in force until `tenure sender unblock`"},
 	{"mail ids", Unreached, "the ids that senders gave their mail", "", "7 days; for good if the mail was skipped or parked"},
-	{"seat folders", Unreached, "files that agents keep themselves, such as ~/.claude/projects", "", "until they are deleted on the nodes"},
+	{"seat folders", Unreached, "a role's dir, the folder of a seat with the memory scope seat, and files that agents wrote under release 0.6.0", "", "until they are deleted on the nodes"},
 	{"backups", Unreached, "backups and exports that were made before", "", "until they are deleted; repeat the erasure after a restore"},
 	{"channels", Unreached, "messages in Slack and in mailboxes, a repository's comments, commits and clones, and what callbacks delivered", "", "until they are deleted there"},
 	{"services", Unreached, "what agents' services, MCP servers, sandboxes and model providers were sent", "", "as long as they keep it"},
-	{"logs", Unreached, "traces and node logs", "", "as long as your collectors keep them"},
+	{"logs", Unreached, "node logs of the level debug or of release 0.6.0, and traces with content", "", "as long as your collectors keep them"},
 }

@@ -151,6 +151,9 @@ func (s *sagaShop) Run(ctx context.Context, req runner.Request, calls runner.Cal
 		call("shop__refund", `{"Order":"7"}`)
 	case "fail":
 		return runner.Reply{}, fmt.Errorf("cannot do %s", rest)
+	case "break":
+		call("send", `{"to":"night","data":{"text":"hello"}}`)
+		return runner.Reply{}, fmt.Errorf("cannot finish %s", rest)
 	case "hang":
 		s.hanging.Add(1)
 		defer s.hanging.Add(-1)

@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/duty"
 	"github.com/seat-tenure/tenure/internal/fleet/seat"
+	"github.com/seat-tenure/tenure/internal/history/erase/finder"
 	"github.com/seat-tenure/tenure/internal/node/admin"
 	"github.com/seat-tenure/tenure/internal/node/metrics"
 )
@@ -55,6 +56,8 @@ type module struct {
 	// retiring is called, at least once, under the borrowed lease of a removed seat: after its jobs have ended, and before
 	// its mail is deleted.
 	retiring func(ctx context.Context, handle string)
+	// forget drops what the module keeps on this node of the work that an erasure has found. It is called at least once.
+	forget func(context.Context, finder.Set) error
 	// aroundTick wraps the tick of every duty.
 	aroundTick func(duty string, tick func(context.Context) error) func(context.Context) error
 	// aroundDuties calls run, which ticks the duties and renews their leases, on a node that has the role workers.
@@ -332,4 +335,14 @@ func (ms modules) close(ctx context.Context) {
 			m.close(ctx)
 		}
 	}
+}
+
+func (ms modules) forget(ctx context.Context, set finder.Set) (err error) {
+	for _, m := range ms {
+		if m.forget != nil {
+			err = errors.Join(err, m.forget(ctx, set))
+		}
+	}
+
+	return err
 }

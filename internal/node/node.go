@@ -23,6 +23,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/seat"
 	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
 	"github.com/seat-tenure/tenure/internal/history/backup"
+	"github.com/seat-tenure/tenure/internal/history/erase/eraser"
 	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/internal/node/admin"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -51,6 +52,7 @@ type Node struct {
 	host     *seat.Host
 	duties   *duty.Runner
 	operator *admin.Operator
+	eraser   *eraser.Eraser
 	failing  inbox.Failures
 	twin     twin
 	stay     func() // see Start.Stay

@@ -37,6 +37,7 @@ func (n *Node) wireErasure(
 		Store: n.Store, Shell: n.shell, Self: n.self, Bus: n.bus, Views: n.Views, Files: here, Fleet: here, Here: here, Log: n.Log,
 		Key: n.erasureKey(),
 	})
+	n.eraser = e
 	channels.Erased = e.HasChain
 	channels.MailErased = func(seat, id string) (erased bool, _ error) {
 		err := n.Views.View(func(v projections.View) (err error) { erased, err = v.MailErased(seat, id); return err })
@@ -128,6 +129,22 @@ func (x erasing) IsSeat(handle string) bool {
 	return known && role.Kind == company.Agent
 }
 
+// Senders implements eraser.Fleet.
+func (x erasing) Senders(handle string) (senders []string) {
+	role, _ := x.n.company().Role(handle)
+	if role.Kind != company.Human {
+		return nil
+	}
+
+	for scheme, name := range map[string]string{"slack:": role.SlackUser, "email:": role.Email} {
+		if name != "" {
+			senders = append(senders, scheme+name)
+		}
+	}
+
+	return senders
+}
+
 // Stop implements eraser.Node.
 func (x erasing) Stop(ctx context.Context) error {
 	if err := errors.Join(x.n.inboxes.StopErased(ctx), x.outbox.StopErased(ctx)); err != nil {
@@ -144,7 +161,7 @@ func (x erasing) Settle(ctx context.Context, seat string, epoch uint64, set find
 	if err := x.n.inboxes.Discard(ctx, seat, epoch, mail); err != nil {
 		return err
 	}
-	return x.jobs.Erase(ctx, seat, epoch, set.Keys(seat))
+	return errors.Join(x.jobs.Unsay(ctx, seat, epoch, set.IsPerson), x.jobs.Erase(ctx, seat, epoch, set.Keys(seat)))
 }
 
 // SettleUnheld implements eraser.Node.
@@ -153,7 +170,7 @@ func (x erasing) SettleUnheld(ctx context.Context, seat string, set finder.Set, 
 		return nil
 	}
 	return x.n.borrow(ctx, seat, events.ReasonErasure, func(ctx context.Context, shell *commands.Shell, lease borrow.Lease) error {
-		return errors.Join(turn.Discard(ctx, shell, lease.Tenure, mail), x.jobs.EraseUnheld(ctx, shell, lease.Tenure, set.Keys(seat)))
+		return errors.Join(turn.Discard(ctx, shell, lease.Tenure, mail), x.jobs.EraseUnheld(ctx, shell, lease.Tenure, set.Keys(seat), set.IsPerson))
 	})
 }
 
@@ -162,14 +179,15 @@ func (x erasing) Forget(ctx context.Context, set finder.Set) error {
 	x.notices.StopEdits()
 	_ = x.outbox.Forget(ctx, set.HasMail) // the posts are stopped even if ctx ends before they have
 	x.memories.DropWarm()
+	kept := x.n.modules.forget(ctx, set) // before the transcripts, to which a program writes until it has ended
 	x.transcripts.Erase(set.HasSeat, set.HasMail)
 	if x.n.SeatsDir != "" && set.HasSessions() {
 		x.sessions.Sweep(ctx)
 	}
 	if x.conversations == nil {
-		return nil
+		return kept
 	}
-	return x.conversations.Sync(ctx)
+	return errors.Join(kept, x.conversations.Sync(ctx))
 }
 
 // Reread implements eraser.Node.

@@ -1,10 +1,12 @@
 package node
 
 import (
+	"context"
 	"sync"
 
 	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/history/erase/finder"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -26,7 +28,9 @@ func (n *Node) wirePrograms() (*program.Programs, module) {
 	limit := sync.OnceValue(func() func(string, int) (func(), bool) { // the inboxes are made later
 		return programs.Limit(extraPrograms(n.Config.Seat.ExtraPrograms), needs, n.inboxes.Wake)
 	})
-	return programs, module{worker: workerHooks{programs: programs, limits: []turn.Limit{{
+	forget := func(ctx context.Context, set finder.Set) error { return programs.Forget(ctx, set.HasSeat) }
+
+	return programs, module{forget: forget, worker: workerHooks{programs: programs, limits: []turn.Limit{{
 		Name:    program.LimitExtraPrograms,
 		Reserve: func(handle string, running int) (func(), bool) { return limit()(handle, running) },
 	}}}}

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/duty"
+	"github.com/seat-tenure/tenure/internal/history/erase/finder"
 	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -33,6 +34,7 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 	reader := jobstore.Reader{Store: n.Store}
 	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Strict: isolation.Strict, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
 	cfg.Counted = chargeLaunch(reader, meter.LaunchCorrected)
+	cfg.Erased = func(ctx context.Context, seat string) (uint64, error) { return n.eraser.LastOn(ctx, seat) } // it is made later
 
 	if n.SeatsDir != "" {
 		cfg.Dir, cfg.DataDir = filepath.Join(n.SeatsDir, sandboxesDir), filepath.Dir(n.SeatsDir)
@@ -59,6 +61,7 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 		loops:     []task{local.Run, waiter.Run},
 		preflight: n.checkSandbox,
 		presence:  absences.Saw,
+		forget:    func(ctx context.Context, _ finder.Set) error { return local.DropErasedCaches(ctx) },
 		duties:    []duty.Duty{{Name: dutySandboxWaiter, Every: waiter.Interval(), Tick: waiter.Tick}},
 		peers:     []func(){func() { router.Serve(n.bus, n.self) }, func() { fleet.Serve(n.bus) }},
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -96,8 +97,9 @@ func (d *Deps) dropUnfinished(ctx context.Context, t commands.Tenure, needed fun
 	})
 }
 
-// EraseUnheld is Erase on a borrowed lease, except that it stores only successors. shell must write as the lease's owner.
-func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t commands.Tenure, erased func(key string) bool) error {
+// EraseUnheld is Erase and Unsay on a borrowed lease, except that it stores no end of an erased job. shell must write as the
+// lease's owner.
+func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t commands.Tenure, erased, hers func(string) bool) error {
 	x, err := (&Retirer{host: h, shell: shell}).open(ctx, t)
 	if err != nil {
 		return err
@@ -117,8 +119,13 @@ func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t command
 			err = x.erase(ctx, j, stored)
 		}
 	}
+	if err != nil {
+		return err
+	}
 
-	return err
+	maps.DeleteFunc(stored, func(key string, _ job.Record) bool { return erased(key) })
+
+	return x.unsay(ctx, stored, hers)
 }
 
 // erase ends and removes one of the stored jobs.

@@ -44,10 +44,12 @@ var cacheFolders = map[string]string{
 //  3. A cache is deleted only under an exclusive flock, and when it is not current.
 //  4. Commands get only a folder inside a cache. The node measures and deletes what is in there, and follows no link.
 //  5. A cache's time of modification is when a launch last began or ended.
+//  6. A cache's name says after which erasure it was made. It stops being current at the next one that concerns its role.
 type caches struct {
 	dir, dataDir string
 	remove       func(dir string)
-	mu           sync.Mutex // held while a currentLink is read or changed, and until the flock that follows is taken
+	erased       func(ctx context.Context, seat string) (uint64, error) // see LocalConfig
+	mu           sync.Mutex                                             // held while a currentLink is read or changed, and until the flock that follows is taken
 }
 
 // roleFolder returns where the caches of a launch's role are. Another repository or user has others.
@@ -78,15 +80,21 @@ func currentCache(role string) string {
 }
 
 // attach gives a launch its role's cache, if it has one. Call release once the keeper has started, or failed to.
-func (c *caches) attach(plan *launchPlan) (release func(), err error) {
+func (c *caches) attach(ctx context.Context, plan *launchPlan) (release func(), err error) {
 	if plan.Ref.Spec.Cache == 0 {
 		return func() {}, nil
+	}
+
+	role := c.roleFolder(plan.Ref, plan.User)
+	prefix, err := c.retireErased(ctx, role)
+	if err != nil {
+		return nil, err
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	cache, shared, err := c.open(c.roleFolder(plan.Ref, plan.User), plan.User)
+	cache, shared, err := c.open(role, prefix, plan.User)
 	if err == nil {
 		release, err = useCache(cache)
 	}
@@ -104,9 +112,9 @@ func (c *caches) attach(plan *launchPlan) (release func(), err error) {
 }
 
 // open returns a role's current cache, which it creates if needed, and the folder in there that the user's commands share.
-func (c *caches) open(role string, user *subprocess.User) (cache, shared string, err error) {
+func (c *caches) open(role, prefix string, user *subprocess.User) (cache, shared string, err error) {
 	if cache = currentCache(role); cache == "" {
-		if cache, err = newCache(role); err != nil {
+		if cache, err = newCache(role, prefix); err != nil {
 			return "", "", err
 		}
 	}
@@ -125,12 +133,12 @@ func (c *caches) open(role string, user *subprocess.User) (cache, shared string,
 }
 
 // newCache creates an empty cache, and makes it the role's current one.
-func newCache(role string) (string, error) {
+func newCache(role, prefix string) (string, error) {
 	if err := os.MkdirAll(role, 0o700); err != nil {
 		return "", err
 	}
 
-	cache, err := os.MkdirTemp(role, "")
+	cache, err := os.MkdirTemp(role, prefix)
 	if err != nil {
 		return "", err
 	}
@@ -223,6 +231,40 @@ func (c *caches) retire(cache string) bool {
 	role := filepath.Dir(cache)
 
 	return currentCache(role) == cache && os.Remove(filepath.Join(role, currentLink)) == nil
+}
+
+// retireErased retires a role's current cache if an erasure has concerned the role since it was made. It returns how the name
+// of a new cache begins.
+func (c *caches) retireErased(ctx context.Context, role string) (prefix string, err error) {
+	var erasure uint64
+	if c.erased != nil {
+		seat, _, _ := strings.CutLast(filepath.Base(role), "-")
+		if erasure, err = c.erased(ctx, seat); err != nil {
+			return "", fmt.Errorf("find out whether the role's cache has an erased customer's data: %w", err)
+		}
+	}
+	if erasure == 0 {
+		return "", nil
+	}
+
+	prefix = fmt.Sprintf("after-%d-", erasure)
+	isErased := func(cache string) bool { return cache != "" && !strings.HasPrefix(filepath.Base(cache), prefix) }
+	if cache := currentCache(role); isErased(cache) && !c.retire(cache) && isErased(currentCache(role)) {
+		return "", fmt.Errorf("%s may have an erased customer's data, and cannot be replaced; remove it by hand", cache)
+	}
+
+	return prefix, nil
+}
+
+// DropErasedCaches deletes the caches that may have an erased customer's data. One that is in use goes when its launches end.
+func (l *Local) DropErasedCaches(ctx context.Context) (err error) {
+	for _, role := range foldersIn(l.CacheDir) {
+		_, failed := l.caches.retireErased(ctx, role)
+		err = errors.Join(err, failed)
+	}
+	l.sweepCaches(ctx)
+
+	return err
 }
 
 // sweepCaches deletes the caches that are not needed any more. That can take minutes, so a node that stops does not wait for it.

@@ -40,7 +40,9 @@ type LocalConfig struct {
 	InUse func(context.Context, Ref) (bool, error)
 	// Counted charges what the model proxy of a launch has counted in all, in place of any earlier charge.
 	Counted Charge
-	Log     *slog.Logger
+	// Erased returns a number that changes with each erasure that concerns a seat, and is 0 before the first. nil: there are none.
+	Erased func(ctx context.Context, seat string) (uint64, error)
+	Log    *slog.Logger
 }
 
 // Local is the Provider that hosts sandboxes on this machine. Their state is on disk and in their keepers, so they
@@ -63,7 +65,7 @@ type launched struct {
 func NewLocal(cfg LocalConfig) *Local {
 	return &Local{
 		LocalConfig: cfg, launched: make(chan launched), closed: make(chan struct{}),
-		caches: &caches{dir: cfg.CacheDir, dataDir: cfg.DataDir, remove: subprocess.Remove},
+		caches: &caches{dir: cfg.CacheDir, dataDir: cfg.DataDir, remove: subprocess.Remove, erased: cfg.Erased},
 	}
 }
 
@@ -108,7 +110,7 @@ func (l *Local) Start(ctx context.Context, ref Ref, in Input) error {
 		return &StartError{err.Error()}
 	}
 
-	releaseCache, err := l.caches.attach(&plan)
+	releaseCache, err := l.caches.attach(ctx, &plan)
 	if err != nil {
 		return &StartError{err.Error()}
 	}
@@ -272,7 +274,10 @@ func (l *Local) sweepLoop(ctx context.Context) {
 			}
 		}
 
-		l.sweepCaches(ctx)
+		if err := l.DropErasedCaches(ctx); err != nil && ctx.Err() == nil { // of erasures that this node has missed
+			l.Log.Warn("sandbox_sweep_failed", "err", err)
+			pause = sweepRetry
+		}
 		if !retry.Sleep(ctx, pause) {
 			return
 		}

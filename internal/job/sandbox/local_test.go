@@ -29,16 +29,20 @@ type node struct {
 }
 
 func startNode(t testing.TB, dataDir string, inUse bool) node {
+	return startErasingNode(t, dataDir, inUse, nil)
+}
+
+func startErasingNode(t testing.TB, dataDir string, inUse bool, erased func(context.Context, string) (uint64, error)) node {
 	n := node{mail: make(chan events.Mail, 100), counts: make(chan events.Usage, 100)}
 	n.Local = sandbox.NewLocal(sandbox.LocalConfig{
 		Dir: filepath.Join(dataDir, strings.Repeat("longer than a socket's path ", 4)), DataDir: filepath.Dir(dataDir), Secrets: secrets,
-		CacheDir: filepath.Join(dataDir, "caches"),
-		Hidden:   func() []string { return []string{dataDir} },
-		Strict:   isolation.Strict,
-		Send:     func(_ context.Context, m events.Mail) (uint64, error) { n.mail <- m; return 1, nil },
-		InUse:    func(context.Context, sandbox.Ref) (bool, error) { return inUse, nil },
-		Counted:  func(_ context.Context, _ sandbox.Ref, c budget.Count) error { n.counts <- c.Usage; return nil },
-		Log:      slog.New(slog.NewTextHandler(t.Output(), nil)),
+		CacheDir: filepath.Join(dataDir, "caches"), Erased: erased,
+		Hidden:  func() []string { return []string{dataDir} },
+		Strict:  isolation.Strict,
+		Send:    func(_ context.Context, m events.Mail) (uint64, error) { n.mail <- m; return 1, nil },
+		InUse:   func(context.Context, sandbox.Ref) (bool, error) { return inUse, nil },
+		Counted: func(_ context.Context, _ sandbox.Ref, c budget.Count) error { n.counts <- c.Usage; return nil },
+		Log:     slog.New(slog.NewTextHandler(t.Output(), nil)),
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup

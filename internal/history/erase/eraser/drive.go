@@ -38,10 +38,11 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 		if err == nil {
 			err = s.apologize(ctx, id)
 		}
+		nothingNew := len(traces) == 0 && len(s.answered) == 0
 		switch {
 		case err != nil:
 			return err
-		case len(traces) == 0 && (round > 0 || len(found.Counts) == 0 && len(before.Seats) == 0):
+		case nothingNew && (round > 0 || (len(found.Counts) == 0 && len(before.Seats) == 0)):
 			return s.complete(ctx, id)
 		}
 		found.ID = id
@@ -49,7 +50,7 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 			found.Counts[place] = max(found.Counts[place], n)
 		}
 		for _, part := range erasure.Split(found) {
-			if len(traces) == 0 && maps.Equal(found.Counts, before.Counts) {
+			if nothingNew && maps.Equal(found.Counts, before.Counts) {
 				break
 			}
 			if err := e.advance(ctx, part); err != nil {
@@ -118,6 +119,10 @@ func (s *scan) remove(ctx context.Context, id string, traces []finder.Trace, unr
 			jobs[t.Seat] = true
 		}
 	}
+	for _, t := range s.answered {
+		jobs[t.Seat] = true
+	}
+
 	// A job whose sandbox is on a dead node takes long to end. Only its seat's jobs and mail wait for that.
 	var unsettled error
 	for _, seat := range state.Seats {
@@ -126,7 +131,7 @@ func (s *scan) remove(ctx context.Context, id string, traces []finder.Trace, unr
 			traces = slices.DeleteFunc(slices.Clone(traces), func(t finder.Trace) bool { return t.Seat == seat && pending(t) })
 		}
 	}
-	return errors.Join(unsettled, s.drop(ctx, state, traces, unrecorded))
+	return errors.Join(unsettled, s.dropAnswered(ctx), s.drop(ctx, state, traces, unrecorded))
 }
 
 // pending reports whether a message is mail or belongs to a job. Those have to be ended before they are removed.

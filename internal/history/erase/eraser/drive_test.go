@@ -36,6 +36,7 @@ func (a *alone) Holder(context.Context, string) (string, uint64, error) {
 	return a.self.NodeID(), 1, nil
 }
 func (*alone) IsSeat(string) bool                                         { return false }
+func (*alone) Senders(string) []string                                    { return nil }
 func (*alone) Stop(context.Context) error                                 { return nil }
 func (a *alone) Forget(context.Context, finder.Set) error                 { return a.keeps }
 func (*alone) HasVisitor(context.Context, string) (bool, error)           { return false, nil }

@@ -2,7 +2,7 @@
 //
 //   - eraser.go: a request begins a saga, and a loop on every node follows the sagas and drives its own.
 //   - ledger.go: what every node knows of all erasures.
-//   - drive.go, scan.go, calls.go, jobs.go and apologies.go: the steps of one erasure.
+//   - drive.go, scan.go, calls.go, jobs.go, answers.go and apologies.go: the steps of one erasure.
 //   - late.go: the searches for writes that arrive after its end.
 //   - copies.go: what it leaves in the work of others.
 //   - nodes.go: the steps that other nodes take.

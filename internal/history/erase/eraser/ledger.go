@@ -31,6 +31,7 @@ type ledger struct {
 	chains  map[string]string // tokens of chains, with the first erasure that named each
 	waiting map[uint64]bool
 	mail    map[string]string // tokens of mail, with their erasure until that ends: ids may be used again
+	seats   map[string]uint64 // see LastOn
 	changed chan struct{}     // closed and replaced at every change
 
 	aftercare map[string]finder.Aftercare // of the erasures that are complete
@@ -54,6 +55,7 @@ func (l *ledger) init(store broker.Store) {
 	l.states = map[string]erasure.State{}
 	l.chains = map[string]string{}
 	l.waiting = map[uint64]bool{}
+	l.seats = map[string]uint64{}
 }
 
 // load reads the events that are new, from the leader.
@@ -106,8 +108,10 @@ func (l *ledger) apply(r events.Recorded) {
 		}
 		if !state.Done() {
 			l.running[id] = false
+			l.noteSeats(state, r.Seq)
 		}
 	case events.ErasureCompleted:
+		l.noteSeats(state, r.Seq)
 		maps.DeleteFunc(l.mail, func(_, of string) bool { return of == id })
 		if l.running[id] || len(l.states[id].Seats) == 0 {
 			delete(l.running, id)
@@ -116,6 +120,29 @@ func (l *ledger) apply(r events.Recorded) {
 	}
 	close(l.changed)
 	l.changed = make(chan struct{})
+}
+
+func (l *ledger) noteSeats(s erasure.State, position uint64) {
+	for _, seat := range s.Seats {
+		l.seats[seat] = position
+	}
+}
+
+// LastOn returns the position in FLEET at which an erasure that concerns a seat last found something or was completed, or 0.
+// What a node has kept for the seat under another position may have the customer's data, even if the node was down meanwhile.
+func (l *ledger) LastOn(ctx context.Context, seat string) (uint64, error) {
+	l.mu.RLock()
+	position, loaded := l.seats[seat], l.loaded
+	l.mu.RUnlock()
+	if loaded {
+		return position, nil
+	}
+
+	if err := l.load(ctx); err != nil {
+		return 0, err
+	}
+
+	return l.LastOn(ctx, seat)
 }
 
 // HasChain implements turn.Erasures.

@@ -20,13 +20,15 @@ type Fleet interface {
 	// Holder returns the node that holds a seat, or "".
 	Holder(ctx context.Context, seat string) (node string, epoch uint64, err error)
 	IsSeat(handle string) bool
+	// Senders returns the addresses of a human role, as its mail has them.
+	Senders(handle string) []string
 }
 
 // Node does on one node what an erasure needs. Each method can be repeated.
 type Node interface {
 	// Stop ends the turns and posts of erased work, and returns once all that they write is stored.
 	Stop(ctx context.Context) error
-	// Settle ends the set's jobs on a seat that the node holds, and completes that mail.
+	// Settle ends the set's jobs on a seat that the node holds, blanks its person's words in the others, and completes that mail.
 	Settle(ctx context.Context, seat string, epoch uint64, set finder.Set, mail []string) error
 	// SettleUnheld is Settle on a borrowed lease.
 	SettleUnheld(ctx context.Context, seat string, set finder.Set, mail []string) error

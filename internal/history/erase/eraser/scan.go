@@ -25,6 +25,7 @@ type scan struct {
 	// sharing, if not nil, gets each message too.
 	sharing *finder.Sharing
 
+	answered   []finder.Trace  // versions of others' jobs that have her words, until they are removed
 	apologized map[string]bool // by the id of the mail
 	unfetched  []finder.Ref    // kept after an error, because Wanted asks for each message once
 }
@@ -47,6 +48,7 @@ func (s *scan) next(ctx context.Context) ([]finder.Trace, events.ErasureFound, e
 		s.Count(streams.WebChats, s.Name)
 	}
 	found, e := s.Take()
+	s.countAnswers(found, &e)
 	e.WorkUpTo = s.read[events.StreamWork]
 	if s.Name != "" { // even without a transcript, whose first entry may be on its way
 		e.Work = append(e.Work, s.set.TranscriptToken(s.Name))
@@ -93,6 +95,9 @@ func (s *scan) follow(ctx context.Context, st events.Stream) error {
 		last = max(last, m.Seq)
 		t := s.trace(m)
 		s.Add(t)
+		if t.Answered != nil {
+			s.answered = append(s.answered, t)
+		}
 		if s.sharing != nil {
 			s.sharing.Add(t)
 		}
@@ -132,7 +137,7 @@ func (s *scan) fetch(ctx context.Context, wanted []finder.Ref) error {
 // a holder would then leave a shared job alone, and the erasure would remove the other customers' mail with it.
 func (e *Eraser) recorded(ctx context.Context, id string, found ...events.ErasureFound) (finder.Set, error) {
 	var reached uint64
-	known := e.state(id).Last
+	state := e.state(id)
 	for r, err := range broker.FactsOf(e.Store, events.StreamFleet).After(ctx, e.Store.Subjects().Erasure(id), 0) {
 		if err != nil {
 			return finder.Set{}, fmt.Errorf("read %s: %w", id, err)
@@ -142,18 +147,24 @@ func (e *Eraser) recorded(ctx context.Context, id string, found ...events.Erasur
 		}
 		reached = r.Seq
 	}
-	if reached < known {
-		return finder.Set{}, leaderBehind(known)
+	if reached < state.Last {
+		return finder.Set{}, leaderBehind(state.Last)
 	}
 
 	key, err := e.LoadKey(ctx)
+	if err != nil {
+		return finder.Set{}, err
+	}
+	if state.Done() { // what she has said in jobs since then stays
+		return finder.NewSet(key, found), nil
+	}
 
-	return finder.NewSet(key, found), err
+	return e.withPerson(finder.NewSet(key, found), state.Kind, state.Subject), nil
 }
 
 // count is a dry run.
 func (e *Eraser) count(ctx context.Context, key finder.Key, r events.ErasureRequested, name string) (erasure.State, error) {
-	s := e.newScan(finder.NewSet(key, nil), r.Kind, r.Subject, name)
+	s := e.newScan(e.withPerson(finder.NewSet(key, nil), r.Kind, r.Subject), r.Kind, r.Subject, name)
 	traces, found, err := s.next(ctx)
 	if err != nil {
 		return erasure.State{}, err

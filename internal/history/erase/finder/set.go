@@ -14,6 +14,8 @@ type Set struct {
 	known    map[link]bool
 	seats    []string
 	sessions bool
+
+	person func(name string) bool // see WithPerson
 }
 
 // NewSet returns what the events name.
@@ -33,6 +35,19 @@ func NewSet(key Key, found []events.ErasureFound) Set {
 	}
 	return s
 }
+
+// WithPerson returns s for the erasure of a sender who may have answered or decided jobs. senders returns the addresses from
+// which a human role writes.
+func (s Set) WithPerson(subject string, senders func(handle string) []string) Set {
+	key := s.key
+	is := func(name string) bool { return name != "" && key.Digest(events.EraseSender, name) == subject }
+	s.person = func(name string) bool { return is(name) || slices.ContainsFunc(senders(name), is) }
+
+	return s
+}
+
+// IsPerson reports whether the name of a token or a human role stands for the sender of WithPerson.
+func (s Set) IsPerson(name string) bool { return s.person != nil && s.person(name) }
 
 // HasSeat reports whether anything was found on the seat.
 func (s Set) HasSeat(seat string) bool { return slices.Contains(s.seats, seat) }

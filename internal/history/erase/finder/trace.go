@@ -34,6 +34,8 @@ type Trace struct {
 	Call  events.RowID  // of the record of an outside call: its row
 	// SharedJob is the key of a job in which another customer has a share. Search.Take sets it.
 	SharedJob string
+	// Answered is this version of a job, if it has words of the person who is erased; see Set.WithPerson.
+	Answered *job.Record
 
 	Senders      []string
 	Conversation string
@@ -158,10 +160,23 @@ func (s Set) TraceOf(subjects events.Subjects, m events.Message) (Trace, error) 
 	if err == nil {
 		t.Seat = tokens[2]
 		t.event(e)
+		t.Answered = s.answered(e)
 	} else if errors.As(err, new(*events.ForeignError)) {
 		err = nil
 	}
 	return t, err
+}
+
+func (s Set) answered(e events.Event) *job.Record {
+	j, is := e.(events.JobRecorded)
+	if !is {
+		return nil
+	}
+	if _, changed := job.Unsay(j, s.IsPerson); !changed {
+		return nil
+	}
+
+	return new(j)
 }
 
 // decode is events.Decode, which takes three times as long, but for the two events that every turn leaves.
