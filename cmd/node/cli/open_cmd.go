@@ -3,14 +3,18 @@ package cli
 import (
 	"context"
 	"fmt"
+	"html"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/config/statedir"
 	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/internal/lib/durable"
 )
 
 func (c *cli) openCommand() *cobra.Command {
@@ -44,12 +48,31 @@ func (c *cli) writeAddress(ctx context.Context, cmd *cobra.Command, address stri
 	}
 	if open := browser(); open != "" && display.Terminal(cmd.OutOrStdout()) {
 		// The address is printed: where this fails, a person opens it.
-		_ = exec.CommandContext(ctx, open, address).Run()
+		_ = openPrivately(ctx, open, address)
 	}
 	return nil
 }
 
-// browser is the program that opens addresses on this desktop; "" if there is no desktop.
+// openPrivately hands the browser a page that leads to the address. Every process can read a command line, and the first to
+// use the address is signed in. The page is in a folder that agents do not see, and replaces the one before.
+func openPrivately(ctx context.Context, open, address string) error {
+	path, err := statedir.Path("open.html")
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+
+	const page = `<!doctype html><meta charset="utf-8"><meta http-equiv="refresh" content="0;url=%[1]s"><a href="%[1]s">Open Tenure's console</a>`
+	if err := durable.WriteFile(path, fmt.Appendf(nil, page, html.EscapeString(address))); err != nil {
+		return err
+	}
+
+	return exec.CommandContext(ctx, open, path).Run()
+}
+
+// browser is the program that opens pages on this desktop; "" if there is no desktop.
 func browser() string {
 	switch {
 	case runtime.GOOS == "darwin":
