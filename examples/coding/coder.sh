@@ -6,4 +6,5 @@ if [ -z "$JOB_ANSWER" ]; then
 	echo "Whom should it greet?" >"$JOB_QUESTION_FILE"
 else
 	printf '%s!\n' "$JOB_ANSWER" >>greeting.txt
+	cat greeting.txt
 fi

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs Codex in a sandbox that has model_provider. The brief is on stdin, and the arguments go to `codex exec`.
 #
-# Codex's own sandbox is off, because it would forbid commits; the role's confine and network apply instead.
+# Codex's own sandbox is off, because it would forbid commits; the node's isolation and the role's network apply instead.
 # Web search is off, because it runs at the provider, and the proxy would remove it.
 set -eu
 : "${JOB_MODEL_URL:?write model_provider into the sandbox of this role}"

@@ -10,7 +10,6 @@ roles:
         Run the tests before you finish. Do not push or rebase. If you cannot go on without an answer, write
         your whole question into the file that the variable JOB_QUESTION_FILE names, and stop.
     concurrency: 30
-    confine: strict
     network: none
     sandbox:
       command: [claude, -p, --allowedTools, "Bash,Edit,Write"]
