@@ -38,7 +38,7 @@ func TestWithdrawnWhileWaiting(t *testing.T) {
 			answered := make(chan answer)
 			go func() { answered <- post(graph.New(deps), c.r.WithContext(t.Context())) }()
 			synctest.Wait()
-			valid.Store(tokens(t, "reader:"+readersToken)())
+			valid.Store(tokens(t, "reader:"+readersToken+" admin")())
 			w.complete("ada", "mail-7")
 			got := <-answered
 			if got.Status != c.status || got.code() != c.code || len(w.sent) != c.sent || !strings.Contains(got.Raw, c.has) || strings.Contains(got.Raw, `"reply"`) {

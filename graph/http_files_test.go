@@ -27,7 +27,7 @@ func (stalledDownloads) PutFile(context.Context, records.Request, []byte) (recor
 func TestOneTokenGetsHalfOfTheTransfers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		deps := newWorld().deps(t)
-		deps.Estate, deps.Tokens = stalledDownloads{}, tokens(t, "ann:"+annsToken, "reader:"+readersToken+" read")
+		deps.Estate, deps.Tokens = stalledDownloads{}, tokens(t, "ann:"+annsToken+" admin", "reader:"+readersToken+" read")
 		h := graph.New(deps)
 		transfer := func(method, token string) *httptest.ResponseRecorder {
 			w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), method, "/files/a.txt", strings.NewReader("a"))

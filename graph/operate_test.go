@@ -173,7 +173,7 @@ func TestExplainWithARefusal(t *testing.T) {
 func TestActorIsTheTokensName(t *testing.T) {
 	w := acme(t)
 	deps := w.deps(t)
-	deps.Tokens = tokens(t, "carol:0123456789abcdef", "fedcba9876543210")
+	deps.Tokens = tokens(t, "carol:0123456789abcdef admin", "fedcba9876543210 admin")
 	h := graph.New(deps)
 	for _, token := range []string{"0123456789abcdef", "fedcba9876543210"} {
 		r := request(`mutation { cordonNode(id: "node-b", reason: "r") { __typename } }`, nil)

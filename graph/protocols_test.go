@@ -76,7 +76,7 @@ func TestTokenInConnectionParams(t *testing.T) {
 		if _, got := s.next(); got != 3 {
 			t.Errorf("got event %d, want 3", got)
 		}
-		w.taken.Store(tokens(t, "bob:fedcba9876543210")())
+		w.taken.Store(tokens(t, "bob:fedcba9876543210 admin")())
 		w.grow(t, 1)
 		if got := s.read(); got.Type != "error" {
 			t.Errorf("after the token was revoked: got %s %s", got.Type, got.Payload)

@@ -21,7 +21,7 @@ func TestSubscriptionsAreShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const bobsToken, catsToken = "fedcba9876543210", "0011223344556677"
 		w := liveWith(t, func(deps graph.Deps) http.Handler { return graph.NewSharing(deps, 4, 100) })
-		w.taken.Store(tokens(t, "ann:"+annsToken, "bob:"+bobsToken+" read", "cat:"+catsToken+" read")())
+		w.taken.Store(tokens(t, "ann:"+annsToken+" admin", "bob:"+bobsToken+" read", "cat:"+catsToken+" read")())
 		client := &http.Client{Transport: &http.Transport{DialContext: w.pipes.dial}}
 		subscribe := func(token, refusal string) io.Closer {
 			r := request(followEvents, nil)
@@ -78,7 +78,7 @@ func TestExportsAreShared(t *testing.T) {
 		w := history(t)
 		deps := w.deps(t)
 		deps.Events = silent{w}
-		deps.Tokens = tokens(t, "ann:"+annsToken, "bob:"+bobsToken+" read")
+		deps.Tokens = tokens(t, "ann:"+annsToken+" admin", "bob:"+bobsToken+" read")
 		h := graph.New(deps)
 		export := func(token string) string {
 			r := httptest.NewRequest(http.MethodGet, "/events", nil)
@@ -126,7 +126,7 @@ func TestOperationsAreShared(t *testing.T) {
 				deps := w.deps(t)
 				answer := make(chan struct{})
 				deps.Operator, deps.Views = slowly{w, answer}, unlocked{w}
-				deps.Tokens = tokens(t, "ann:"+annsToken, "bob:"+bobsToken+" read")
+				deps.Tokens = tokens(t, "ann:"+annsToken+" admin", "bob:"+bobsToken+" read")
 				h := graph.New(deps)
 				var asking sync.WaitGroup
 				defer asking.Wait()

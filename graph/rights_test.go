@@ -65,7 +65,8 @@ func earlierReleasesTake(rest string) bool {
 
 func TestNarrowTokenLines(t *testing.T) {
 	for rest, want := range map[string]string{
-		"":                            `"ADMIN","seats":null`,
+		"":                            "has no role",
+		"admin":                       `"ADMIN","seats":null`,
 		"read # seats=a":              `"READ","seats":null`,
 		"send":                        `"SEND","seats":null`,
 		"Decide #ada":                 `"DECIDE","seats":null`,
@@ -73,7 +74,7 @@ func TestNarrowTokenLines(t *testing.T) {
 		"operate\tSeats = a, b":       `"OPERATE","seats":["a","b"]`,
 		"admin seats=a":               "cannot limit an admin",
 		"seats=a":                     "expected NAME:TOKEN ROLE",
-		"# send":                      "expected NAME:TOKEN ROLE",
+		"# send":                      "has no role",
 		"seats=a read":                "expected NAME:TOKEN ROLE",
 		"read seat=a":                 "expected NAME:TOKEN ROLE",
 		"send,decide":                 "expected NAME:TOKEN ROLE",
@@ -94,7 +95,7 @@ func TestNarrowTokenLines(t *testing.T) {
 	}
 }
 
-// FuzzTokenRights: a line that an earlier release takes means here what it means there, so no node widens a narrow token.
+// FuzzTokenRights: a line that an earlier release takes means here what it means there, unless it has no role. So no node widens a narrow token.
 func FuzzTokenRights(f *testing.F) {
 	for _, rest := range []string{"", "read", "READ #seats=a", "send", "decide", "read seats=a", "operate # x seats=a", "read\u00a0seats=a"} {
 		f.Add(rest)
@@ -105,7 +106,7 @@ func FuzzTokenRights(f *testing.F) {
 		}
 		got := rightsOf(t, rest)
 		wide := strings.Contains(got, `"seats":null`) && !strings.Contains(got, `"SEND"`) && !strings.Contains(got, `"DECIDE"`)
-		if wide != earlierReleasesTake(rest) {
+		if wide != (earlierReleasesTake(rest) && strings.TrimSpace(rest) != "") {
 			t.Errorf("%q is %s", rest, got)
 		}
 	})

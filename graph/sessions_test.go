@@ -109,7 +109,7 @@ func TestSessions(t *testing.T) {
 		t.Errorf("a session that was made longer: %d", got)
 	}
 	other := deps
-	other.Tokens = tokens(t, "ann:fedcba9876543210")
+	other.Tokens = tokens(t, "ann:fedcba9876543210 admin")
 	if got := (&browser{graph.New(other), b.cookie, b.key}).asks(); got != http.StatusUnauthorized {
 		t.Errorf("after the token was replaced: %d", got)
 	}

@@ -103,7 +103,7 @@ func TestStreamSaysWhyItEnds(t *testing.T) {
 
 		answer, in = w.stream(t, followEvents, nil)
 		synctest.Wait()
-		w.taken.Store(tokens(t, "bob:fedcba9876543210")())
+		w.taken.Store(tokens(t, "bob:fedcba9876543210 admin")())
 		w.grow(t, 1)
 		if name, data := sent(t, in); name != "next" || !strings.Contains(data, "sign in again") {
 			t.Errorf("a token that was taken back: got %s %s", name, data)

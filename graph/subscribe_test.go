@@ -36,7 +36,7 @@ func live(t *testing.T) *living { return liveWith(t, graph.New) }
 func liveWith(t *testing.T, handler func(graph.Deps) http.Handler) *living {
 	w := &living{world: history(t), pipes: newPipes()}
 	w.position.Store(3)
-	w.taken.Store(tokens(t, "ann:"+annsToken)())
+	w.taken.Store(tokens(t, "ann:"+annsToken+" admin")())
 	deps := w.deps(t)
 	deps.Views, deps.Tokens = w, w.taken.Load
 	ctx, cancel := context.WithCancel(t.Context())
@@ -282,7 +282,7 @@ func TestSubscriptionEndsWithItsToken(t *testing.T) {
 		synctest.Wait()
 		w.grow(t, 1)
 		s.next()
-		w.taken.Store(tokens(t, "bob:fedcba9876543210")())
+		w.taken.Store(tokens(t, "bob:fedcba9876543210 admin")())
 		w.grow(t, 1)
 		if got := s.read(); got.Type != "error" || !strings.Contains(string(got.Payload), "sign in again") {
 			t.Errorf("got %s %s", got.Type, got.Payload)

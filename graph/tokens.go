@@ -36,11 +36,11 @@ type caller struct {
 	person bool // has signed in, and shows no token
 }
 
-// ParseTokens reads a file of tokens: [NAME:]TOKEN [ROLE [seats=A,B]], one a line. The log
+// ParseTokens reads a file of tokens: [NAME:]TOKEN ROLE [seats=A,B], one a line. The log
 // keeps the name with each act; without one it is "token-" and the beginning of the
-// token's SHA-256. A token without a role is an admin's. Empty lines and lines that begin
-// with # are ignored. ParseTokens refuses a file without tokens, a token that could be
-// guessed, one in quotes or with its role joined to it, and a repeated token. A name may have
+// token's SHA-256. Empty lines are ignored, and so is the rest of a line from a word that
+// begins with #. ParseTokens refuses a file without tokens, a token that could be
+// guessed, one in quotes or without a role, and a repeated token. A name may have
 // several tokens, so that one can replace another, if all have the same rights. An error
 // names the line and quotes none of it.
 func ParseTokens(file, text string) (*Tokens, error) {
@@ -52,11 +52,10 @@ func ParseTokens(file, text string) (*Tokens, error) {
 	for line := range strings.Lines(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))) {
 		number++
 		words := strings.Fields(line)
-		// Only after the role: before it, a comment could hide one and make the token an admin's.
-		if i := slices.IndexFunc(words[min(2, len(words)):], func(w string) bool { return w[0] == '#' }); i >= 0 {
-			words = words[:2+i]
+		if i := slices.IndexFunc(words, func(w string) bool { return w[0] == '#' }); i >= 0 {
+			words = words[:i]
 		}
-		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
+		if len(words) == 0 {
 			continue
 		}
 		if err := t.add(number, words); err != nil {
@@ -64,7 +63,7 @@ func ParseTokens(file, text string) (*Tokens, error) {
 		}
 	}
 	if len(t.callers) == 0 {
-		return nil, fmt.Errorf("%s holds no token; add a line NAME:TOKEN, with a token from `openssl rand -base64 24`", file)
+		return nil, fmt.Errorf("%s holds no token; add a line NAME:TOKEN ROLE, with a token from `openssl rand -base64 24`", file)
 	}
 	return t, nil
 }
@@ -75,9 +74,8 @@ func (t *Tokens) add(number int, words []string) error {
 	if err != nil {
 		return err
 	}
-	hasRole := len(words) > 1
-	if err := checkTokenForm(words[0], hasRole); err != nil {
-		return err
+	if quotedToken.MatchString(words[0]) {
+		return errors.New("the token is in quotes, which would be part of it; " + tokenForm)
 	}
 	name, secret, named := strings.Cut(words[0], ":") // a token may have colons, a name has none
 	if !named {
@@ -102,7 +100,7 @@ func (t *Tokens) add(number int, words []string) error {
 		}
 	}
 	t.digests, t.callers = append(t.digests, digest), append(t.callers, who)
-	t.lines = append(t.lines, tokenLine{number, doubtOf(secret, named, hasRole)})
+	t.lines = append(t.lines, tokenLine{number, doubtOf(secret, named)})
 	return nil
 }
 
@@ -125,7 +123,7 @@ func (t *Tokens) Fingerprint(salt string) string {
 // they know neither its role nor a third word. Keep it so: they would give such a token more.
 func parseRights(words []string) (who caller, err error) {
 	if len(words) == 0 {
-		return caller{role: RoleAdmin}, nil
+		return who, errors.New("the token has no role; " + tokenForm + "; the roles are send, decide, read, operate and admin")
 	}
 	who.role = roleNames[strings.ToLower(words[0])]
 	key, list, _ := strings.Cut(strings.Join(words[1:], " "), "=")

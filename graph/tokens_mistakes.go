@@ -1,7 +1,6 @@
 package graph
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -10,45 +9,27 @@ import (
 )
 
 // A token may have any character but a blank, so a line with the wrong punctuation still has a token: a longer one than
-// was meant, and an admin's if the role became part of it. We refuse only what a random token does not look like, and
-// warn of the rest. No message has a part of a token.
+// was meant. We refuse only what a random token does not look like, and warn of the rest. No message has a part of a token.
 
 const (
 	tokenForm = "write NAME:TOKEN ROLE, with a colon after the name, a blank before the role, and no quotes"
 
-	roleWord = `(send|decide|read|operate|admin)`
 	// encodedToken matches hex and both kinds of base64, in which random tokens are usually written.
 	encodedToken = `[\w+/.-]+=*`
 )
 
 var (
-	// joinedRole matches a role at the end of a token, after a character that no encoding has there.
-	joinedRole = lazy.Regexp(`(?i)[:,;|=#(\["']` + roleWord + `[)\]"']?([:,;|]seats[=:].*|[,;])?$`)
 	// quotedToken matches an encoded token in quotes, or a name and a token together in quotes.
 	quotedToken = lazy.Regexp("^([\\w-]+[:=])?[\"'`“„‘<]([\\w-]+:)?" + encodedToken + "[\"'`”“’>][,;]?$")
 
 	// These may also match a token that is meant as it is.
-	roleInToken     = lazy.Regexp(`(?i)^` + roleWord + `[:,;|=]|[^a-z0-9]` + roleWord + `$`)
 	nameInToken     = lazy.Regexp(`^[\w-]+[=,;|][\w+/.-]{16,}=*$`)
 	punctuatedToken = lazy.Regexp(`^(".*"|'.*'|` + encodedToken + `[,;:])$`)
 )
 
-// checkTokenForm refuses the first word of a line if it has a role or quotes in it.
-func checkTokenForm(word string, hasRole bool) error {
-	switch {
-	case !hasRole && joinedRole.MatchString(word):
-		return errors.New("the role is joined to the token, which would make it an admin's; " + tokenForm)
-	case quotedToken.MatchString(word):
-		return errors.New("the token is in quotes, which would be part of it; " + tokenForm)
-	}
-	return nil
-}
-
 // doubtOf returns why a secret is probably not the one that was meant, or "".
-func doubtOf(secret string, named, hasRole bool) string {
+func doubtOf(secret string, named bool) string {
 	switch {
-	case !hasRole && roleInToken.MatchString(secret):
-		return "the token begins or ends with the name of a role, which counts as part of it, so it is an admin's"
 	case !named && nameInToken.MatchString(secret):
 		return "the line has no colon, so what looks like a name counts as part of the token"
 	case punctuatedToken.MatchString(secret):

@@ -17,6 +17,7 @@ func TestMistypedTokensAreRefused(t *testing.T) {
 		"web:@:send", "web:@,send", "web:@;Read", "web:@|decide", "web:@=operate", "web:@:admin", "web,@,send", "@:send",
 		"web:@(send)", "web:@:role=send", "web:@,send,", "web:@:send:seats=desk", "web:@,send,seats=a,b", `web:"@":"send"`,
 		`web:"@" send`, "web:'@'", "web:“@” send", "web:<@> send", `"web:@" send`, `"@"`, `web="@" send`,
+		"web:@-send", "web:@/read", "web:send:@",
 	} {
 		_, err := graph.ParseTokens("tokens", strings.Replace(line, "@", mistypedToken, 1))
 		if err == nil || !strings.Contains(err.Error(), "write NAME:TOKEN ROLE") || strings.Contains(err.Error(), mistypedToken[:6]) {
@@ -32,9 +33,6 @@ func TestDoubtfulTokensAreWarnedOf(t *testing.T) {
 	}
 	for line, want := range map[string]string{
 		"web=@ send":            "no colon",
-		"web:@-send":            "an admin's",
-		"web:@/read":            "an admin's",
-		"web:send:@":            "an admin's",
 		"web:@, send":           "punctuation",
 		`web:"@!" send`:         "punctuation",
 		"web:@ send seats=dsek": `no seat "dsek"; write desk`,
@@ -44,8 +42,8 @@ func TestDoubtfulTokensAreWarnedOf(t *testing.T) {
 
 		"ada:@ decide seats=desk": "",
 		"web:@:read operate":      "",
-		"web:@read":               "",
-		"@==":                     "",
+		"web:@read admin":         "",
+		"@== admin":               "",
 	} {
 		tokens, err := graph.ParseTokens("tokens", "# who\n"+strings.Replace(line, "@", mistypedToken, 1))
 		if err != nil {
@@ -78,7 +76,7 @@ func TestRandomTokensAreNotRefused(t *testing.T) {
 			secret[j] = byte('!' + random.IntN('~'-'!'+1))
 		}
 		for _, token := range []string{string(secret), `"` + string(secret) + `!"`, base64.StdEncoding.EncodeToString(secret) + "/read"} {
-			if _, err := graph.ParseTokens("tokens", "web:"+token); err != nil {
+			if _, err := graph.ParseTokens("tokens", "web:"+token+" read"); err != nil {
 				t.Fatalf("%s: %v", token, err)
 			}
 		}

@@ -16,7 +16,7 @@ import (
 // each of those it has and nothing like them.
 func TestTokens(t *testing.T) {
 	deps := acme(t).deps(t)
-	deps.Tokens = tokens(t, "0123456789abcdef", "fedcba9876543210")
+	deps.Tokens = tokens(t, "0123456789abcdef admin", "fedcba9876543210 admin")
 	h := graph.New(deps)
 	ask := func(method, path, authorization string) answer {
 		r := request("{ asOf { copy } }", nil)
@@ -45,25 +45,28 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// TestTokensFile: what a file of tokens may hold. One of an older build, whose tokens may
-// have colons, means what it did; an error names the line and shows nothing of it.
+// TestTokensFile: what a file of tokens may hold. A token may have colons, and needs a role.
+// An error names the line and shows nothing of it.
 func TestTokensFile(t *testing.T) {
 	const secret = "0123456789abcdef"
 	for name, tc := range map[string]struct{ text, err string }{
-		"one":                  {secret + "\n", ""},
-		"named, comments":      {"# who\n\n  carol:" + secret + "  \n", ""},
+		"one":                  {secret + " admin\n", ""},
+		"named, comments":      {"# who\n\n  carol:" + secret + " admin # hers \n", ""},
 		"a role":               {"carol:" + secret + " read\r\nfedcba9876543210\toperate", ""},
-		"a colon in the token": {"carol:read:" + secret, ""},
+		"a colon in the token": {"carol:read:" + secret + " read", ""},
+		"no role":              {"ann:fedcba9876543210 admin\n\ncarol:" + secret, "tokens:3: the token has no role"},
+		"no name and no role":  {secret, "tokens:1: the token has no role"},
+		"a role in a comment":  {"carol:" + secret + " # admin", "tokens:1: the token has no role"},
 		"nothing":              {"# nobody\n", "tokens holds no token"},
-		"short":                {"# who\ncarol:secret\n", "tokens:2: the token has less than 16 bytes"},
-		"no name":              {secret + "\nCarol " + secret, "tokens:2: expected NAME:TOKEN ROLE"},
+		"short":                {"# who\ncarol:secret admin\n", "tokens:2: the token has less than 16 bytes"},
+		"no name":              {secret + " admin\nCarol " + secret, "tokens:2: expected NAME:TOKEN ROLE"},
 		"a role that is none":  {"carol:" + secret + " root", "tokens:1: expected NAME:TOKEN ROLE"},
 		"a word too many":      {"carol:" + secret + " read only", "tokens:1: expected NAME:TOKEN ROLE"},
-		"a bad name":           {"carol@read:" + secret, "tokens:1: a name has"},
-		"a name twice":         {"carol:" + secret + "\ncarol:fedcba9876543210", ""},
-		"with another role":    {"carol:" + secret + " read\ncarol:fedcba9876543210", "tokens:2: an earlier line"},
+		"a bad name":           {"carol@read:" + secret + " read", "tokens:1: a name has"},
+		"a name twice":         {"carol:" + secret + " admin\ncarol:fedcba9876543210 admin", ""},
+		"with another role":    {"carol:" + secret + " read\ncarol:fedcba9876543210 admin", "tokens:2: an earlier line"},
 		"with other seats":     {"carol:" + secret + " read seats=a\ncarol:fedcba9876543210 read", "tokens:2: an earlier line"},
-		"a token twice":        {"carol:" + secret + "\nalice:" + secret + " read", "tokens:2: an earlier line"},
+		"a token twice":        {"carol:" + secret + " admin\nalice:" + secret + " read", "tokens:2: an earlier line"},
 	} {
 		_, err := graph.ParseTokens("tokens", tc.text)
 		switch {
@@ -74,7 +77,7 @@ func TestTokensFile(t *testing.T) {
 		}
 	}
 	deps := acme(t).deps(t)
-	deps.Tokens = tokens(t, "carol:read:"+secret)
+	deps.Tokens = tokens(t, "carol:read:"+secret+" admin")
 	r := request(`mutation { applyCompany(document: "x", reason: "r") { unchanged } }`, nil)
 	if got := post(graph.New(deps), r); got.Status != http.StatusUnauthorized {
 		t.Errorf("a part of a token was taken for it: %d %s", got.Status, got.Raw)
@@ -151,7 +154,7 @@ func TestEveryMutationHasARole(t *testing.T) {
 func TestRevokedTokenEndsAFollower(t *testing.T) {
 	w := history(t)
 	deps := w.deps(t)
-	before, after := deps.Tokens(), tokens(t, "bob:fedcba9876543210")()
+	before, after := deps.Tokens(), tokens(t, "bob:fedcba9876543210 admin")()
 	var revoked atomic.Bool
 	deps.Tokens = func() *graph.Tokens {
 		if revoked.Load() {
@@ -210,12 +213,12 @@ func TestAFingerprintDependsOnWhatTheFileMeans(t *testing.T) {
 	}
 
 	for text, want := range map[string]bool{
-		"# ours\n" + dave + "\n" + carol:     true,
-		carol:                                false,
-		carol + dave + " seats=a":            false,
-		carol + "dave:fedcba9876543210":      false,
-		carol + "dave:fedcba9876543211 read": false,
-		carol + "dora:fedcba9876543210 read": false,
+		"# ours\n" + dave + "\n" + carol:      true,
+		carol:                                 false,
+		carol + dave + " seats=a":             false,
+		carol + "dave:fedcba9876543210 admin": false,
+		carol + "dave:fedcba9876543211 read":  false,
+		carol + "dora:fedcba9876543210 read":  false,
 	} {
 		if same := tokens(t, text)().Fingerprint("a") == file.Fingerprint("a"); same != want {
 			t.Errorf("%q: same is %t", text, same)

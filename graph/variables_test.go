@@ -28,7 +28,7 @@ func wide(item string, size int) json.RawMessage {
 
 func TestWideVariablesAreNotDecoded(t *testing.T) {
 	deps := acme(t).deps(t)
-	deps.Tokens = tokens(t, "ann:"+annsToken, "reader:"+readersToken+" read")
+	deps.Tokens = tokens(t, "ann:"+annsToken+" admin", "reader:"+readersToken+" read")
 	h := graph.New(deps)
 	for _, item := range []string{`{"":0}`, `0`, `[]`, `{}`, `"\\"`, `{"":{"":{"\"":0}}}`} {
 		r := request(`{caller{name}}`, vars{"unused": wide(item, 6_000_000)})

@@ -12,13 +12,16 @@ node:
 
 data_dir: ./data                      # of LOCK, badger/ and jetstream/
 
+plaintext: false                      # true: listen beyond loopback without TLS, in a network that encrypts
+
 company:
-  keep_applied: false                 # true: do not apply --company if it lacks changes that somebody has applied
+  keep_applied: true                  # do not apply --company if it lacks changes that somebody has applied
 
 stream:
   type: embedded                      # or external, with urls
   prefix: crewlet                     # first token of every subject; the same on every node
   listen: ""                          # host:port, to let other programs connect to the embedded server
+  require_secret: true                # false: its clients may send mail without the cluster's secret
   replicas: 1                         # copies of each stream: 3 in a cluster of three
   # Three or five embedded servers make one cluster. Every node of it has this section,
   # replicas: 3, its own node.id, coordination.type: embedded-kv, and at first an empty data_dir.
@@ -32,7 +35,7 @@ stream:
   # Or a server that runs elsewhere (type: external):
   #   urls: [nats://nats-1:4222, nats://nats-2:4222]
   #   credentials: ./node.creds
-  # Either can be encrypted:
+  # Certificates, which an embedded server needs beyond loopback:
   #   tls: {cert: ./node.pem, key: ./node.key, ca: ./ca.pem}
 
 coordination:
@@ -48,7 +51,7 @@ seat:
   # sandboxes: 4                      # slots for placed sandboxes; without it, one for each 2 GiB of memory
 
 api:
-  listen: 127.0.0.1:8420              # beyond this machine, tokens are required
+  listen: 127.0.0.1:8420              # beyond loopback, it needs tokens, and tls or web.proxies
   # tokens: ./tokens                  # NAME:TOKEN ROLE, one a line; without it the node mints one
   # tls: {cert: ./cert.pem, key: ./key.pem}
   # oidc: {issuer: "https://id.acme.example", client_id: tenure, client_secret_file: ./oidc-secret}

@@ -21,8 +21,7 @@ data_dir: ./data/fleet/node-1  # on a disk of its own where it can be: every wri
 stream:
   type: embedded
   replicas: 3
-  # For nodes that carry no log. Leave it out while there are none. Every client that
-  # reaches it may send mail to seats; with the secret below, it may do everything.
+  # For nodes that carry no log. They connect with the secret below.
   listen: 127.0.0.1:4431
   cluster:
     name: acme

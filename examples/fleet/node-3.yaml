@@ -10,9 +10,8 @@
 #
 #   tenure --addr http://127.0.0.1:8431 node ls
 #
-# On three machines: write their addresses into cluster.listen and cluster.routes,
-# and open the cluster's port only to each other. A fourth node
-# carries no log: examples/fleet/node-4.yaml.
+# On three machines: docs/howto/three-servers.md says what to change. A fourth node carries
+# no log: examples/fleet/node-4.yaml.
 
 node:
   id: node-3  # the server's name too, and so its identity in the cluster: never changed
@@ -22,8 +21,7 @@ data_dir: ./data/fleet/node-3  # on a disk of its own where it can be: every wri
 stream:
   type: embedded
   replicas: 3
-  # For nodes that carry no log. Leave it out while there are none. Every client that
-  # reaches it may send mail to seats; with the secret below, it may do everything.
+  # For nodes that carry no log. They connect with the secret below.
   listen: 127.0.0.1:4433
   cluster:
     name: acme

@@ -60,7 +60,7 @@ func (r *adapterRig) mail() []runner.TriggerEvent {
 func adapterToken(name string) string { return name + "-has-a-token-for-tests" }
 
 func withAdapters(t *testing.T, test func(*testing.T, *adapterRig)) {
-	text := memoryToken
+	text := memoryToken + " admin"
 	for name, role := range map[string]string{"ann": "send", "bob": "send", "eve": "send seats=store", "ray": "read", "lim": "operate seats=store", "dee": "decide"} {
 		text += fmt.Sprintf("\n%s:%s %s", name, adapterToken(name), role)
 	}

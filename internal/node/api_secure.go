@@ -133,7 +133,7 @@ func (m *machine) ownToken() error {
 	if err != nil {
 		return fmt.Errorf("the API's token: %w", err)
 	}
-	tokens, err := graph.ParseTokens(path, identity.LocalToken+":"+token)
+	tokens, err := graph.ParseTokens(path, identity.LocalToken+":"+token+" admin")
 	if err != nil {
 		return fmt.Errorf("the API's token: %w; delete the file, and the node makes a new one", err)
 	}

@@ -172,7 +172,7 @@ func TestARaiseHidesNoAppliedChangeFromTheNextStart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := olderFleet(t)
-		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.Config.Company.KeepApplied = true })
+		a := boot(t, f, "a", fleettest.Echoes(1, ""), nil)
 		if a.logs.Count("company_file_conflicts") != 1 {
 			t.Error("the file replaced the applied revision")
 		}

@@ -45,13 +45,13 @@ func TestASeatCallsAGivenTool(t *testing.T) {
 	})
 }
 
-func TestANodeKeepsTheAppliedRevisionIfAsked(t *testing.T) {
+func TestANodeKeepsTheAppliedRevision(t *testing.T) {
 	t.Parallel()
 	const file = "company: {name: Acme}\nroles:\n- {handle: x, title: One, runner: {echo: {}}}\n"
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		boot(t, f, "a", []byte(file), nil).apply(t, []byte(file+"- {handle: ada, kind: human}\n"))
-		b := boot(t, f, "b", []byte(strings.Replace(file, "One", "Two", 1)), func(g *node.Given) { g.Config.Company.KeepApplied = true })
+		b := boot(t, f, "b", []byte(strings.Replace(file, "One", "Two", 1)), nil)
 		if b.logs.Count("company_file_conflicts") != 1 || b.logs.Count("company_changes_dropped") != 0 {
 			t.Error("the edited file replaced the revision")
 		}

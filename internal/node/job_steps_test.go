@@ -32,7 +32,7 @@ roles:
     network: none
     sandbox: {command: [work], placement: any, retries: 1, lost_after: 1m, timeout: 1h, model_provider: openai}
 `
-	stepsTokens = memoryToken + `
+	stepsTokens = memoryToken + ` admin
 mine:token-that-reads-the-seat-dev read seats=dev
 theirs:token-that-reads-another-seat read seats=other
 judge:token-that-only-decides-jobs decide`

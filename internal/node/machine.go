@@ -169,9 +169,6 @@ func (m *machine) openLog(ctx context.Context) error {
 	if m.Config.Stream.Type == nodeconfig.StreamEmbedded {
 		if k := m.Config.Stream.Cluster; m.Config.Clustered() {
 			m.Log.Info("broker_cluster_joining", "cluster", k.Name, "listen", k.Listen, "servers", len(k.Routes), "needed", len(k.Routes)/2+1)
-			if _, secret := k.Secret(); secret == "" { // refused beyond this machine
-				m.Log.Warn("broker_cluster_open", "do", "write a secret into stream.cluster.routes: any user of this machine can join the cluster, and run programs as this user")
-			}
 		}
 		started, err := server.Start(ctx, m.serverConfig())
 		if errors.Is(err, server.ErrOtherLog) || errors.Is(err, server.ErrDamaged) || errors.Is(err, server.ErrNotAdmitted) {
@@ -244,7 +241,7 @@ func (m *machine) serverConfig() server.Config {
 	if m.Config.Clustered() {
 		s.Cluster = clusterServer(m.Config.Stream.Cluster)
 		s.Cluster.Admit = m.rehearseStart
-		// Further nodes connect with it, too. Without one only this process can be a node here.
+		// Further nodes connect with it, too.
 		_, s.Secret = m.Config.Stream.Cluster.Secret()
 	}
 	return s

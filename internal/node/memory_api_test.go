@@ -60,7 +60,7 @@ func (l *memoryListener) dial(ctx context.Context, _, _ string) (net.Conn, error
 // memoryAPI is where a node in a bubble serves its API.
 func memoryAPI(t *testing.T, log broker.Store) *node.API {
 	t.Helper()
-	tokens, err := graph.ParseTokens("tokens", memoryToken)
+	tokens, err := graph.ParseTokens("tokens", memoryToken+" admin")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ func (h *hosted) wantAnswer(t *testing.T, request string, status int, want strin
 	r.Header.Set("Authorization", "Bearer "+token)
 	r.Header.Set("Content-Type", "application/json")
 	deps, got := h.Deps(), httptest.NewRecorder()
-	tokens, _ := graph.ParseTokens("", "ops:"+token)
+	tokens, _ := graph.ParseTokens("", "ops:"+token+" admin")
 	deps.Tokens = func() *graph.Tokens { return tokens }
 	graph.New(deps).ServeHTTP(got, r)
 	if got.Code != status || !strings.Contains(got.Body.String(), want) {

@@ -241,8 +241,8 @@ func TestPreviewsSayWhatTheWorkWaitsFor(t *testing.T) {
 
 func TestPreviewsEndWithTheToken(t *testing.T) {
 	var tokens atomic.Pointer[graph.Tokens]
-	allow := func(text string) {
-		parsed, _ := graph.ParseTokens("tokens", text)
+	allow := func(token string) {
+		parsed, _ := graph.ParseTokens("tokens", token+" admin")
 		tokens.Store(parsed)
 	}
 	allow(memoryToken)

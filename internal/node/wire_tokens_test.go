@@ -15,7 +15,7 @@ func TestDoubtfulTokensAreLoggedOnce(t *testing.T) {
 	const doc = "company: {name: Acme}\nroles:\n- {handle: desk, runner: {echo: {}}}\n"
 	var file atomic.Pointer[graph.Tokens]
 	write := func(t *testing.T, seat string) {
-		tokens, err := graph.ParseTokens("tokens", memoryToken+"\nweb:Zq3x9Lk2Vb7Hs0Wm4Tn8Yc send seats="+seat)
+		tokens, err := graph.ParseTokens("tokens", memoryToken+" admin\nweb:Zq3x9Lk2Vb7Hs0Wm4Tn8Yc send seats="+seat)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,9 +59,9 @@ func TestTheFleetNamesNodesWithOtherTokens(t *testing.T) {
 		}
 
 		doc := []byte("company: {name: Acme}\nroles: [{handle: desk, runner: {echo: {}}}]")
-		api := &frontDesk{t: t, node: boot(t, f, "a", doc, withFile(memoryToken))}
-		b := boot(t, f, "b", nil, withFile(memoryToken))
-		boot(t, f, "c", nil, withFile(memoryToken+"\nold:Zq3x9Lk2Vb7Hs0Wm4Tn8Yc read"))
+		api := &frontDesk{t: t, node: boot(t, f, "a", doc, withFile(memoryToken+" admin"))}
+		b := boot(t, f, "b", nil, withFile(memoryToken+" admin"))
+		boot(t, f, "c", nil, withFile(memoryToken+" admin\nold:Zq3x9Lk2Vb7Hs0Wm4Tn8Yc read"))
 		boot(t, f, "without", nil, func(*node.Given) {})
 		f.Advance(10 * time.Second)
 

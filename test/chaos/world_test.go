@@ -99,7 +99,7 @@ func newWorld(t *testing.T, dir string, network, wall bool) (*world, error) {
 
 // layOut makes room for that many nodes.
 func (w *world) layOut(count int) error {
-	for path, text := range map[string]string{w.tokens(): "robust:" + token, w.token(): token} {
+	for path, text := range map[string]string{w.tokens(): "robust:" + token + " admin", w.token(): token} {
 		if err := os.WriteFile(path, []byte(text+"\n"), 0o600); err != nil {
 			return err
 		}
@@ -165,7 +165,7 @@ func (w *world) configure() error {
 			"--node-id", n.id, "--data-dir", filepath.Join(n.dir, "data"), "--node-labels", "zone=" + zone(i),
 			"--api-listen", fmt.Sprintf("%s:%d", n.ip, n.apiPort), "--api-tokens", w.tokens(),
 			"--coordination-type", "embedded-kv", "--coordination-lease-ttl-seconds", fmt.Sprint(int(ttl.Seconds())),
-			"--seat-sweep-interval", "1s",
+			"--seat-sweep-interval", "1s", "--plaintext",
 		}
 		if i == nodeCount-1 {
 			if err := n.mute(); err != nil {

@@ -13,7 +13,7 @@ import (
 // TestAPIAsksForTokens: a node whose file names tokens answers nobody else, and
 // what is done with one is done in its name.
 func TestAPIAsksForTokens(t *testing.T) {
-	tokens := fileOf(t, "tokens", "# who may operate\n\ncarol:0123456789abcdef\n")
+	tokens := fileOf(t, "tokens", "# who may operate\n\ncarol:0123456789abcdef admin\n")
 	node := startNode(t, "run", "--node-id", "a", "--data-dir", t.TempDir(), "--api-listen", "127.0.0.1:0", "--api-tokens", tokens,
 		"--company", echoFile(t, 1))
 	node.awaitHeld(0, 1, startLimit) // by then it has read the log

@@ -37,7 +37,7 @@ func newLogServers(t *testing.T, n int) (all logServers) {
 		flags := []string{"--data-dir", t.TempDir(), "--node-id", fmt.Sprint("n", i), "--api-listen", "127.0.0.1:0", "--seat-sweep-interval", "1s", "--coordination-lease-ttl-seconds", "6"}
 		if n > 1 {
 			flags = append(flags, "--coordination-lease-ttl-seconds", "15", "--coordination-type", "embedded-kv", "--stream-replicas", fmt.Sprint(n),
-				"--stream-cluster-name", "c", "--stream-cluster-listen", route, "--stream-cluster-routes", strings.Join(routes, ","))
+				"--stream-cluster-name", "c", "--stream-cluster-listen", route, "--stream-cluster-routes", "nats-route://node:secret@"+strings.Join(routes, ",nats-route://node:secret@"))
 		}
 		all = append(all, flags)
 	}

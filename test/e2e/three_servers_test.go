@@ -42,7 +42,7 @@ func (r *serversRun) follow(b docsBlock) {
 		case words[0] == "export":
 			r.exports += line
 		case words[0] == "cd": // cd DIR && tenure ARGS
-			env := []string{"TENURE_COORDINATION__LEASE_TTL_SECONDS=15", "TENURE_STREAM__REQUIRE_SECRET=true"} // as init sets it beyond loopback
+			env := []string{"TENURE_COORDINATION__LEASE_TTL_SECONDS=15"}
 			r.nodes[words[1]] = launchIn(r.t, filepath.Join(r.dir, words[1]), env, words[4:]...)
 		case b.output == "":
 			r.sh(line)

@@ -68,7 +68,7 @@ func TestOtherUsersStayOut(t *testing.T) {
 // them read again and ends nothing.
 func TestRenewedFiles(t *testing.T) {
 	cert, key, roots := selfSigned(t)
-	tokens := fileOf(t, "tokens", "ann:0123456789abcdef\n")
+	tokens := fileOf(t, "tokens", "ann:0123456789abcdef admin\n")
 	node := startNode(t, "run", "--node-id", "a", "--data-dir", t.TempDir(), "--api-listen", "127.0.0.1:0",
 		"--api-tls-cert", cert, "--api-tls-key", key, "--api-tokens", tokens, "--company", echoFile(t, 1))
 	node.awaitHeld(0, 1, startLimit)
@@ -101,9 +101,12 @@ func TestRenewedFiles(t *testing.T) {
 	writeFile(t, tokens, "# nobody\n")
 	check("no token left", roots, "0123456789abcdef", http.StatusOK)
 	node.await(startLimit, `level=ERROR msg=api_files_kept setting=api.tokens .*holds no token`)
+	writeFile(t, tokens, "ann:0123456789abcdef admin\nbob:fedcba9876543210\n")
+	check("a token without a role", roots, "fedcba9876543210", http.StatusUnauthorized)
+	node.await(startLimit, `level=ERROR msg=api_files_kept setting=api.tokens .*tokens:2: the token has no role`)
 
 	writeFile(t, key, read(t, newKey))
-	writeFile(t, tokens, "bob:fedcba9876543210\n")
+	writeFile(t, tokens, "bob:fedcba9876543210 admin\n")
 	check("the old token", newRoots, "0123456789abcdef", http.StatusUnauthorized)
 	check("the new token", newRoots, "fedcba9876543210", http.StatusOK)
 

@@ -172,7 +172,7 @@ func (p *process) serveAPI(g *node.Given) {
 		return
 	}
 
-	tokens, _ := graph.ParseTokens("tokens", adminToken) // it is well formed
+	tokens, _ := graph.ParseTokens("tokens", adminToken+" admin") // it is well formed
 	p.api = &pipes{calls: make(chan net.Conn), closed: make(chan struct{})}
 	g.API = &node.API{Listener: p.api, Tokens: func() *graph.Tokens { return tokens }}
 	g.Metrics = metrics.New("sim")

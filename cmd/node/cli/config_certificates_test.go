@@ -31,7 +31,7 @@ func TestConfigCheckWarnsOfCertificates(t *testing.T) {
 	}
 	server := func(cert, ca string) string {
 		return "--node-id n1 --coordination-type embedded-kv --stream-replicas 3 --stream-cluster-name acme --stream-cluster-listen 127.0.0.1:6222" +
-			" --stream-cluster-routes a:6222,b:6222,c:6222 --stream-tls-ca " + ca + pair("stream", cert)
+			" --stream-cluster-routes nats://n:s@a:6222,nats://n:s@b:6222,nats://n:s@c:6222 --stream-tls-ca " + ca + pair("stream", cert)
 	}
 
 	for _, tc := range []struct {

@@ -37,7 +37,7 @@ func TestConfigCommands(t *testing.T) {
 		t.Errorf("check of a missing file: got %d %v, want 78", code, err)
 	}
 	writeFile(t, "node.yaml", `node: {id: node-7}
-stream: {replicas: 3, cluster: {name: acme, listen: "127.0.0.1:6222", routes: ["127.0.0.1:6222", "127.0.0.1:6223", "127.0.0.1:6224", "127.0.0.1:6225", "127.0.0.1:6226"]}}
+stream: {replicas: 3, cluster: {name: acme, listen: "127.0.0.1:6222", routes: ["nats://n:s@a:6222", "nats://n:s@b:6222", "nats://n:s@c:6222", "nats://n:s@d:6222", "nats://n:s@e:6222"]}}
 coordination: {type: embedded-kv}
 `)
 	if out, code, err := runConfig(t, "check"); code != exitcode.Fine || !strings.Contains(out, "\nstream.replicas is 3 on 5 servers: ") || !strings.Contains(out, "write 5\n") {
@@ -97,10 +97,10 @@ func TestConfigCheckReadsFiles(t *testing.T) {
 	clustered := func(cert, key, ca string) []string {
 		return []string{
 			"--node-id", "n1", "--coordination-type", "embedded-kv", "--stream-replicas", "3", "--stream-cluster-name", "acme", "--stream-cluster-listen", "127.0.0.1:6222",
-			"--stream-cluster-routes", "a:6222,b:6222,c:6222", "--stream-tls-cert", cert, "--stream-tls-key", key, "--stream-tls-ca", ca,
+			"--stream-cluster-routes", "nats://n:s@a:6222,nats://n:s@b:6222,nats://n:s@c:6222", "--stream-tls-cert", cert, "--stream-tls-key", key, "--stream-tls-ca", ca,
 		}
 	}
-	good, bad := fileOf(t, "tokens", "ann:0123456789abcdef\n"), fileOf(t, "tokens", "\nann:secret key\n")
+	good, bad := fileOf(t, "tokens", "ann:0123456789abcdef admin\n"), fileOf(t, "tokens", "\nann:secret key\n")
 	endpoint := []string{"--embeddings-url", "https://models.example.com/v1/embeddings", "--embeddings-model", "m", "--embeddings-width", "2"}
 	for _, tc := range []struct {
 		args []string

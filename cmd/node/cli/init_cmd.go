@@ -30,11 +30,10 @@ func (c *cli) initCommand() *cobra.Command {
 run the node in it. Without --server it writes node-0, on loopback and without TLS.
 
 PORT, 8420 by default, is the API's. Clients of the event log use PORT+1, and the servers
-reach each other on PORT+2. Both need the cluster's secret, except that on a loopback
-address anybody may send mail through PORT+1 (see stream.require_secret).
+reach each other on PORT+2. Both need the cluster's secret.
 
 DIR must be new or empty. Keep it: it has admin.token, and the authority (ca.pem, ca.key)
-that --add and --renew need. Certificates are valid for five years.
+that --add and --renew need. The nodes' certificates are valid for 825 days.
 Comments at the end of each node.yaml show the keys for the archive and scheduled backups.
 If the company names secrets, each node reads them from a folder "secrets" in its directory.
 Create that folder, with one file for each secret.
@@ -44,7 +43,7 @@ Create that folder, with one file for each secret.
 place of a lost one. Each gets the settings of a server in DIR, but not the files in its
 secrets.dir. --remove takes a node out of DIR, and renames its folder.
 
---renew extends the authority and the nodes' certificates by five years from now, also after
+--renew gives the nodes' certificates 825 days from now, and the authority five years, also after
 they have expired. Old and new files trust each other. With --node ID=HOST, it also gives
 that node a new address. --rotate-secret takes the next of the three steps that change the
 cluster's secret.

@@ -38,17 +38,13 @@ func (f *options) listenForChats(ctx context.Context, doc *roster.Document) {
 
 // chatLines has a line for each web chat that the hooks listener at addr serves.
 func chatLines(label, addr string, c company.Company) string {
-	host, port, err := net.SplitHostPort(addr)
-	if err != nil {
+	if addr == "" {
 		return ""
-	}
-	if net.ParseIP(host).IsUnspecified() {
-		host = "127.0.0.1"
 	}
 	var b strings.Builder
 	for _, role := range c.Roles {
 		if role.Web != nil {
-			b.WriteString(label + "http://" + net.JoinHostPort(host, port) + "/chat/" + role.Handle + "\n")
+			b.WriteString(label + "http://" + addr + "/chat/" + role.Handle + "\n")
 		}
 	}
 	return b.String()

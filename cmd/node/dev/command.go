@@ -137,7 +137,7 @@ func (f *options) add(cmd *cobra.Command) {
 	flags.StringVar(&f.natsListen, "nats-listen", "", "also let NATS clients on this machine send mail, at host:port; one node only")
 	flags.StringVar(&f.acceptDamage, nodeconfig.FlagName("stream.accept_damage"), "", "give up the damaged records that a single node has reported under this id")
 	f.triggers.add(cmd)
-	flags.StringVar(&f.companyFile, "company", "", "company file to use instead of Acme; it is applied in the same way as by tenure run")
+	flags.StringVar(&f.companyFile, "company", "", "company file to use instead of Acme; once edited, it replaces the company in force at the next start")
 	flags.IntVar(&f.ttlSeconds, "lease-ttl-seconds", 0, fmt.Sprintf("lease TTL of a fleet that starts here (default %d, with --nodes %d)",
 		nodeconfig.Default().Coordination.LeaseTTLSeconds, fleetTTLSeconds))
 }
@@ -148,6 +148,11 @@ func (f *options) check() error {
 	}
 	if f.ephemeral && f.dataDir != "" {
 		return exitcode.Usagef("--ephemeral keeps nothing, and --data-dir says where to keep it; leave one of them out")
+	}
+	for _, l := range [][2]string{{"--listen", f.listen}, {"--hooks-listen", f.triggers.listen}, {"--nats-listen", f.natsListen}} {
+		if nodeconfig.BeyondLoopback(l[1]) {
+			return exitcode.Usagef("%s: dev has no TLS, so it is for this machine only; listen on 127.0.0.1 and put a proxy in front, or use `tenure run`", l[0])
+		}
 	}
 	if f.nodes > 1 && f.natsListen != "" {
 		return exitcode.Usagef("--nats-listen goes with one node; write stream.listen into the node files of a fleet of your own, as in examples/fleet")
@@ -188,6 +193,8 @@ func (f *options) config() (nodeconfig.Config, error) {
 		nodeconfig.FlagName("data_dir"): f.dataDir, nodeconfig.FlagName("api.listen"): f.listen, nodeconfig.FlagName("stream.listen"): f.natsListen,
 		nodeconfig.FlagName("coordination.lease_ttl_seconds"): fmt.Sprint(ttl), nodeconfig.FlagName("node.id"): "dev",
 		nodeconfig.FlagName("stream.accept_damage"): f.acceptDamage,
+		// The file that a developer has just edited is the company, and --nats-listen is for senders without a secret.
+		nodeconfig.FlagName("company.keep_applied"): "false", nodeconfig.FlagName("stream.require_secret"): "false",
 	}
 	triggers, err := f.triggers.settings(1)
 	if err != nil {
@@ -198,7 +205,7 @@ func (f *options) config() (nodeconfig.Config, error) {
 	}
 	cfg, err := loadFlags(flags)
 	if err != nil {
-		return nodeconfig.Config{}, &exitcode.Error{Code: exitcode.Usage, Err: ofDev(err, f.listen)}
+		return nodeconfig.Config{}, &exitcode.Error{Code: exitcode.Usage, Err: ofDev(err)}
 	}
 	return cfg, nil
 }
@@ -215,8 +222,8 @@ var flagOf = map[string]string{
 	"--api-listen": "--listen", "--stream-listen": "--nats-listen", "--coordination-lease-ttl-seconds": "--lease-ttl-seconds",
 }
 
-// ofDev names the flags that dev was called with. listen is the address of the API.
-func ofDev(err error, listen string) error {
+// ofDev names the flags that dev was called with.
+func ofDev(err error) error {
 	var problems strictyaml.Problems
 	if !errors.As(err, &problems) {
 		return err
@@ -225,12 +232,6 @@ func ofDev(err error, listen string) error {
 	for i, p := range own {
 		if flag, is := flagOf[p.Source]; is {
 			own[i].Source, own[i].Path = flag, ""
-		}
-		if p.Path == "api.tokens" { // dev has no flag for them
-			own[i] = strictyaml.Problem{
-				Source: "--listen", Message: "dev takes no tokens, so its API is for this machine only",
-				Fix: "listen on 127.0.0.1, or write: tenure run --company FILE --api-listen " + listen + " --api-tokens FILE",
-			}
 		}
 	}
 	return own

@@ -93,7 +93,7 @@ func nodeFileText(plan *fleetPlan, n *member, set map[string]string, doc *roster
 	}
 	cfg, err := loadFlags(flags)
 	if err != nil {
-		return "", &exitcode.Error{Code: exitcode.Usage, Err: ofDev(err, set["api.listen"])}
+		return "", &exitcode.Error{Code: exitcode.Usage, Err: ofDev(err)}
 	}
 	for i, path := range cfg.Confine.Hide { // the nodes' files work from everywhere
 		if cfg.Confine.Hide[i], err = filepath.Abs(path); err != nil {
@@ -129,6 +129,7 @@ const fleetFileHead = `# %[1]s, one of the %[2]d nodes of "tenure dev --nodes %[
 // fleetFileNotes say of some values why they are so.
 var fleetFileNotes = map[string]string{
 	"node.id":                        "stable over restarts; the server's name, and so its identity in the cluster",
+	"company.keep_applied":           "an edited company file replaces the company in force",
 	"stream.listen":                  "for the nodes that carry no log",
 	"stream.replicas":                "copies of each stream; the log works while more than half of its servers run",
 	"stream.cluster.routes":          "every server, this one too; the same on each",

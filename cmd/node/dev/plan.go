@@ -177,7 +177,7 @@ func (p *fleetPlan) settings(i int, dir, listen string, ttlSeconds int) (map[str
 	}
 	set := map[string]string{
 		"node.id": fleetNodeID(i), "node.roles": strings.Join(nodeconfig.Roles, ","), "data_dir": filepath.Join(dir, fleetNodeID(i)),
-		"stream.replicas":   strconv.Itoa(len(p.Routes)),
+		"stream.replicas": strconv.Itoa(len(p.Routes)), "company.keep_applied": "false",
 		"coordination.type": nodeconfig.CoordinationEmbeddedKV, "coordination.lease_ttl_seconds": strconv.Itoa(ttlSeconds),
 		"api.listen": api, "logging.format": "text", "logging.stderr": "true", // the supervisor reads the log
 	}

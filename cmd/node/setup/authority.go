@@ -17,7 +17,14 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
-const validYears = 5
+const (
+	authorityYears = 5
+	// nodeValidity is the longest that Apple's systems accept, even from an authority that the user has installed.
+	// A certificate's last second counts.
+	nodeValidity = 825*24*time.Hour - time.Second
+	// clockSkew is how far a server's clock may be behind.
+	clockSkew = time.Hour
+)
 
 // keyPair is a certificate and its key, in PEM. An authority's certificate may stand among the operator's own.
 type keyPair struct{ cert, key []byte }
@@ -82,18 +89,21 @@ func newKeyPair(cert *x509.Certificate, signer *tls.Certificate, now time.Time) 
 
 	cert.PublicKey = key.Public()
 	cert.BasicConstraintsValid = true
-	cert.NotBefore = now.Add(-time.Hour) // a server's clock may be behind
+	cert.NotBefore = now.Add(-clockSkew)
 	certPEM, err := sign(*cert, signer, now)
 	keyDER, keyErr := x509.MarshalPKCS8PrivateKey(key)
 
 	return keyPair{certPEM, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER})}, cmp.Or(err, keyErr)
 }
 
-// sign returns a certificate in PEM that lasts for at least validYears from now. If cert was signed before, its key,
-// names and beginning stay, so either can stand in for the other.
+// sign returns a certificate in PEM that is valid from now on. If cert was signed before, its key and names stay, so
+// either can stand in for the other. An authority also keeps its first day.
 func sign(cert x509.Certificate, signer *tls.Certificate, now time.Time) ([]byte, error) {
 	cert.SerialNumber = nil // browsers refuse two certificates with one number
-	if end := now.AddDate(validYears, 0, 0); end.After(cert.NotAfter) {
+	if !cert.IsCA {
+		cert.NotBefore = now.Add(-clockSkew)
+		cert.NotAfter = cert.NotBefore.Add(nodeValidity)
+	} else if end := now.AddDate(authorityYears, 0, 0); end.After(cert.NotAfter) {
 		cert.NotAfter = end
 	}
 	der, err := x509.CreateCertificate(rand.Reader, &cert, signer.Leaf, cert.PublicKey, signer.PrivateKey)

@@ -35,7 +35,7 @@ func verify(cert, key, authorities, host string, at time.Time) error {
 func TestOldAndNewFilesTrustEachOther(t *testing.T) {
 	f := newFleet(t)
 	old := f.files()
-	at := now.AddDate(4, 0, 0)
+	at := now.AddDate(2, 0, 0)
 	f.renew("", at)
 	renewed := f.files()
 
@@ -43,9 +43,29 @@ func TestOldAndNewFilesTrustEachOther(t *testing.T) {
 		cert, key, ca := id+"/node.pem", old[id+"/node.key"], id+"/ca.pem"
 		check(t, verify(old[cert], key, renewed[ca], host, now))
 		check(t, verify(renewed[cert], key, old[ca], host, at))
-		check(t, verify(renewed[cert], key, renewed[ca], host, at.AddDate(5, 0, -1)))
-		check(t, verify(renewed[cert], key, renewed["ca.pem"], host, at.AddDate(5, 0, -1)))
+		check(t, verify(renewed[cert], key, renewed[ca], host, at.AddDate(0, 0, 824)))
+		check(t, verify(renewed[cert], key, renewed["ca.pem"], host, at.AddDate(0, 0, 824)))
 	}
+}
+
+// wantValidity checks a node's certificate that was signed at some time. Apple's systems refuse more than 825 days,
+// and count the last second.
+func wantValidity(t *testing.T, cert *x509.Certificate, at time.Time) {
+	t.Helper()
+	days := (cert.NotAfter.Sub(cert.NotBefore) + time.Second).Hours() / 24
+	if days != 825 || !cert.NotBefore.Equal(at.Add(-time.Hour)) {
+		t.Errorf("%s is valid from %v for %v days, want 825 from an hour before %v", cert.Subject, cert.NotBefore, days, at)
+	}
+}
+
+func TestARenewalBeginsAnew(t *testing.T) {
+	f := newFleet(t)
+	at := now.AddDate(2, 0, 0)
+	f.renew("", at)
+
+	pair, err := tls.X509KeyPair([]byte(f.files()["a/node.pem"]), []byte(f.files()["a/node.key"]))
+	check(t, err)
+	wantValidity(t, pair.Leaf, at)
 }
 
 func TestRenewAfterExpiry(t *testing.T) {
@@ -95,7 +115,7 @@ func TestRenewKeepsWhatIsTheOperators(t *testing.T) {
 func TestMove(t *testing.T) {
 	f := newFleet(t)
 	f.replace("c/node.yaml", `"10.0.0.3:8420"`, `"127.0.0.1:8420"`)
-	f.write("c/node.yaml", f.files()["c/node.yaml"]+"hooks: {listen: '10.0.0.3:9000'}\n")
+	f.write("c/node.yaml", f.files()["c/node.yaml"]+"hooks: {listen: '10.0.0.3:9000'}\nweb: {proxies: [10.0.0.9]}\n")
 	f.replace("b/node.yaml", "@10.0.0.3:8422", "@proxy:7000")
 
 	f.renew("c=10.0.0.3:9420", now)
@@ -121,6 +141,7 @@ func TestMove(t *testing.T) {
 func TestAServerThatLeavesLoopbackRequiresTheSecret(t *testing.T) {
 	f := testFleet{t, t.TempDir()}
 	f.must(setup.Init(f.dir, servers(t, "a=localhost b=127.0.0.2 c=127.0.0.3"), nil, now))
+	f.replace("a/node.yaml", "require_secret: true", "require_secret: false")
 	f.write("a/node.yaml", f.files()["a/node.yaml"]+"hooks: {listen: '127.0.0.1:9000'}\n")
 
 	f.renew("a=a.example", now)

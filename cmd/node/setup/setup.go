@@ -86,7 +86,6 @@ func Init(dir string, servers []Server, company []byte, now time.Time, secrets .
 	token := rand.Text()
 	f := fleet{servers: servers, base: nodeconfig.Default(), company: company, secrets: secrets, tokens: []byte("admin:" + token + " admin\n")}
 	f.base.API.Tokens = tokensFile
-	f.base.Company.KeepApplied = true
 	if len(secrets) > 0 {
 		f.base.Secrets.Dir = secretsDir
 	}
@@ -143,7 +142,7 @@ func (f fleet) config(s Server) nodeconfig.Config {
 
 	c.Stream.TLS = nodeconfig.StreamTLSSection{Cert: certFile, Key: keyFile, CA: caFile}
 	c.Stream.Listen, c.Stream.Cluster.Listen, c.Stream.Cluster.Routes = s.listen(clientPort), s.listen(routePort), nil
-	// Mail instructs agents, so other machines must not be able to send it anonymously by default.
+	// What the operator has opened on one server's loopback does not open a new server to the network.
 	c.Stream.RequireSecret = c.Stream.RequireSecret || !s.ip().IsLoopback()
 	for _, peer := range f.servers {
 		c.Stream.Cluster.Routes = append(c.Stream.Cluster.Routes, f.route(peer))
@@ -157,11 +156,11 @@ func render(c nodeconfig.Config) []byte {
 	yaml := func(c nodeconfig.Config, paths ...string) []byte {
 		var b bytes.Buffer
 		_ = nodeconfig.Write(&b, c, paths, map[string]string{ // a buffer does not fail
-			"company.keep_applied": "a restart ignores a company file that lacks changes which somebody has applied",
+			"company.keep_applied":  "a restart ignores a company file that lacks changes which somebody has applied",
+			"stream.require_secret": "with false, any client of stream.listen can send mail to seats",
 
-			"node.id":       "never change it",
-			"data_dir":      "paths are relative to the working directory: run the node in this one",
-			"stream.listen": "unless require_secret is true, any client of this port can send mail to seats",
+			"node.id":  "never change it",
+			"data_dir": "paths are relative to the working directory: run the node in this one",
 		})
 		return b.Bytes()
 	}
@@ -173,7 +172,12 @@ func render(c nodeconfig.Config) []byte {
 	}
 
 	changed := slices.DeleteFunc(nodeconfig.Paths(), func(path string) bool { return bytes.Equal(yaml(c, path), yaml(nodeconfig.Default(), path)) })
-	text = append(text, yaml(c, append(changed, "node.id", "data_dir", "api.listen")...)...)
+	// The two guards are spelled out, because they are off by default in 0.6.0, to which a fleet may go back.
+	changed = append(changed, "node.id", "data_dir", "api.listen", "company.keep_applied")
+	if c.Stream.Listen != "" {
+		changed = append(changed, "stream.require_secret")
+	}
+	text = append(text, yaml(c, changed...)...)
 	if c.Archive.Store == "" && c.Backup.Store == "" {
 		text = append(text, storesExample...)
 	}

@@ -110,15 +110,13 @@ func TestInitAndReplace(t *testing.T) {
 		if !c.Company.KeepApplied {
 			t.Errorf("%s: a restart would undo applied changes", s)
 		}
-		if c.Stream.RequireSecret == (s.Host == "localhost") {
-			t.Errorf("%s: stream.require_secret is %t", s, c.Stream.RequireSecret)
+		if !c.Stream.RequireSecret {
+			t.Errorf("%s: anybody may send mail", s)
 		}
 		pair, err := tls.LoadX509KeyPair(c.API.TLS.Cert, c.API.TLS.Key)
 		check(t, err)
 		check(t, pair.Leaf.VerifyHostname(s.Host))
-		if got := pair.Leaf.NotAfter; !got.Equal(now.AddDate(5, 0, 0)) {
-			t.Errorf("%s expires on %v", s, got)
-		}
+		wantValidity(t, pair.Leaf, now)
 	}
 	check(t, filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
 		if err == nil && !info.IsDir() && info.Mode() != 0o600 {

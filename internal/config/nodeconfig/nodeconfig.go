@@ -22,6 +22,7 @@ type Config struct {
 	File         string // the node file; "" for none
 	Node         NodeSection
 	DataDir      string // LOCK, badger/ and jetstream/
+	Plaintext    bool   // the network encrypts, so listeners beyond loopback need no TLS
 	Company      CompanySection
 	Stream       StreamSection
 	Coordination CoordinationSection
@@ -187,7 +188,8 @@ func Default() Config {
 	return Config{
 		Node:         NodeSection{ID: "node-0", Labels: map[string]string{}, Roles: slices.Clone(Roles)},
 		DataDir:      "./data",
-		Stream:       StreamSection{Type: StreamEmbedded, Prefix: "crewlet", Replicas: 1, Cluster: ClusterSection{Leaders: "gather"}},
+		Company:      CompanySection{KeepApplied: true},
+		Stream:       StreamSection{Type: StreamEmbedded, Prefix: "crewlet", RequireSecret: true, Replicas: 1, Cluster: ClusterSection{Leaders: "gather"}},
 		Coordination: CoordinationSection{Type: CoordinationLocal, LeaseTTLSeconds: 45},
 		Seat:         SeatSection{Limits: "adaptive", SweepInterval: 5 * time.Second, ClaimLimitPerSweep: 4, ReleaseLimitPerSweep: 2},
 		Mailbox:      MailboxSection{Grace: 24 * time.Hour, Tick: 15 * time.Minute, RetireBudget: 30 * time.Second, ResumeAfter: 15 * time.Minute, AskTimeout: 24 * time.Hour},

@@ -191,7 +191,7 @@ func TestExamples(t *testing.T) {
 	}
 	var cluster strings.Builder
 	for line := range strings.Lines(string(node)) {
-		if rest, ok := strings.CutPrefix(line, "  #   "); ok && !strings.Contains(line, "urls") && !strings.Contains(line, "credentials") && !strings.Contains(line, "tls:") {
+		if rest, ok := strings.CutPrefix(line, "  #   "); ok && !strings.Contains(line, "urls") && !strings.Contains(line, "credentials") {
 			line = "  " + strings.ReplaceAll(rest, "change-me", "changed")
 		}
 		cluster.WriteString(line)

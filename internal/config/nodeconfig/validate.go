@@ -62,6 +62,7 @@ func validate(c Config, sources Sources, bad map[string]bool) strictyaml.Problem
 	k.stores()
 	k.logging()
 	k.ports()
+	k.encryption()
 	return k.problems
 }
 
@@ -204,10 +205,10 @@ func (k *check) api() {
 	if !slices.Contains(k.c.Node.Roles, "api") {
 		return // it listens nowhere
 	}
-	host, ok := k.listen("api.listen", api.Listen)
-	if ok && !loopbackHost(host) && api.Tokens == "" {
+	k.listen("api.listen", api.Listen)
+	if BeyondLoopback(api.Listen) && api.Tokens == "" {
 		k.refuse("api.tokens", "is missing while api.listen is "+api.Listen+": anyone who reaches it could move and stop seats",
-			"write a file with tokens, and api.tls to keep them off the wire in the clear; or listen on 127.0.0.1", "api.listen", "node.roles")
+			"write a file with tokens, or listen on 127.0.0.1", "api.listen", "node.roles")
 	}
 }
 

@@ -47,10 +47,6 @@ func (k *check) secret() {
 		u, p := secretOf(route)
 		return u == user && p == password
 	}
-	beyond := func(listen string) bool {
-		host, _, err := SplitListen(listen)
-		return err == nil && !loopbackHost(host)
-	}
 	rests := []string{"stream.type", "stream.listen", "stream.cluster.listen"}
 	switch {
 	case !all(s.Cluster.Routes, validRoute):
@@ -58,10 +54,9 @@ func (k *check) secret() {
 		k.refuse(path, "differ in user or secret, and all servers must share one", fix, rests...)
 	case user != "" && password == "":
 		k.refuse(path, "has a user and no secret", fix, rests...)
-	case len(s.Cluster.Routes) > 0 && password == "" && beyond(s.Cluster.Listen):
-		k.refuse(path, "has no secret while stream.cluster.listen is "+s.Cluster.Listen+": anyone who reaches it could read, change and delete everything",
-			fix+"; or listen on 127.0.0.1"+running, rests...)
-	case slices.Contains(published, password) && (beyond(s.Cluster.Listen) || beyond(s.Listen)):
+	case len(s.Cluster.Routes) > 0 && password == "":
+		k.refuse(path, "has no secret: any program that reaches the cluster could read, change and delete everything", fix+running, rests...)
+	case slices.Contains(published, password) && (BeyondLoopback(s.Cluster.Listen) || BeyondLoopback(s.Listen)):
 		k.refuse(path, "has the secret of a published example", fix+running, rests...)
 	}
 }
@@ -69,9 +64,8 @@ func (k *check) secret() {
 // secondSecret checks what a server accepts while the cluster's secret is rotated. The old secret may be a published
 // one, since a rotation is the way to be rid of it.
 func (k *check) secondSecret() {
-	const next, old, routes = "stream.cluster.next_secret", "stream.cluster.old_secret", "stream.cluster.routes"
+	const next, old = "stream.cluster.next_secret", "stream.cluster.old_secret"
 	cl := k.c.Stream.Cluster
-	_, first := cl.Secret()
 
 	path := next
 	if cl.NextSecret == "" {
@@ -82,12 +76,35 @@ func (k *check) secondSecret() {
 	case cl.NextSecret == "" && cl.OldSecret == "":
 	case cl.NextSecret != "" && cl.OldSecret != "":
 		k.refuse(next, "is set beside "+old, "finish one rotation before the next, by removing "+old, old)
-	case first == "":
-		k.refuse(path, "is set, and the routes have no secret", "remove it; to give a cluster its first secret, stop all its servers", routes)
 	case cl.NextSecret+cl.OldSecret == hidden:
 		k.refuse(path, "is what `tenure config print` shows in the place of a secret", "write the secret itself")
 	case slices.Contains(published, cl.NextSecret):
 		k.refuse(next, "is the secret of a published example", "write a long secret of your own")
+	}
+}
+
+// BeyondLoopback reports whether other machines may reach a listener. It is false for what is not host:port.
+func BeyondLoopback(listen string) bool {
+	host, _, err := SplitListen(listen)
+	return err == nil && !loopbackHost(host)
+}
+
+// encryption refuses a listener over which tokens, secrets or mail would cross a network in clear text.
+func (k *check) encryption() {
+	for _, l := range k.c.listeners() {
+		http := l.section != "stream"
+		encrypted := k.c.Plaintext || l.tls != TLSSection{} || (http && len(k.c.Web.Proxies) > 0)
+		if encrypted || !BeyondLoopback(l.value) {
+			continue
+		}
+
+		cert, key := l.section+".tls.cert", l.section+".tls.key"
+		fix := "write stream.tls (in a running fleet, stop all servers first)"
+		if http {
+			fix = "write " + cert + " and " + key + ", or web.proxies if a proxy does TLS"
+		}
+		k.refuse(l.path, "is "+l.value+" without TLS, so others on the network could read what it carries",
+			fix+", or plaintext: true if the network encrypts; or listen on 127.0.0.1", cert, key, "plaintext", "web.proxies", "node.roles", "stream.type")
 	}
 }
 

@@ -40,7 +40,6 @@ func (k *check) stream() {
 	case StreamExternal:
 		k.unused("stream.accept_damage", s.AcceptDamage != "", "an embedded stream")
 		k.unused("stream.listen", s.Listen != "", "an embedded stream")
-		k.unused("stream.require_secret", s.RequireSecret, "an embedded stream")
 		k.unused("stream.cluster.name", s.Cluster.Name != "", "an embedded stream")
 		k.unused("stream.cluster.listen", s.Cluster.Listen != "", "an embedded stream")
 		k.unused("stream.cluster.routes", len(s.Cluster.Routes) > 0, "an embedded stream")
@@ -94,7 +93,7 @@ func (k *check) cluster() {
 	}
 	for i, route := range cl.Routes {
 		if !validRoute(route) {
-			k.refuse(routes, strictyaml.Quote(redact(route))+" is not a route", "write host:port, such as 10.0.0.1:6222", rests)
+			k.refuse(routes, strictyaml.Quote(redact(route))+" is not a route", "write one such as nats-route://node:SECRET@10.0.0.1:6222", rests)
 		}
 		if slices.Contains(cl.Routes[:i], route) {
 			k.refuse(routes, strictyaml.Quote(redact(route))+" is listed twice", "name each server once", rests)
@@ -116,17 +115,28 @@ func validRoute(route string) bool {
 	return err == nil && host != "" && port > 0
 }
 
+// listener is a port that the node opens, unless value is empty.
+type listener struct {
+	path, value string
+	section     string // that has its key tls
+	tls         TLSSection
+}
+
+func (c Config) listeners() (all []listener) {
+	if slices.Contains(c.Node.Roles, "api") {
+		all = append(all, listener{"api.listen", c.API.Listen, "api", c.API.TLS})
+	}
+	if s := c.Stream; s.Type == StreamEmbedded {
+		pair := TLSSection{Cert: s.TLS.Cert, Key: s.TLS.Key}
+		all = append(all, listener{"stream.listen", s.Listen, "stream", pair}, listener{"stream.cluster.listen", s.Cluster.Listen, "stream", pair})
+	}
+
+	return append(all, listener{"hooks.listen", c.Hooks.Listen, "hooks", c.Hooks.TLS})
+}
+
 // ports refuses two listeners on one port.
 func (k *check) ports() {
-	type listener struct{ path, value string }
-	listeners := []listener{}
-	if slices.Contains(k.c.Node.Roles, "api") {
-		listeners = append(listeners, listener{"api.listen", k.c.API.Listen})
-	}
-	if k.c.Stream.Type == StreamEmbedded {
-		listeners = append(listeners, listener{"stream.listen", k.c.Stream.Listen}, listener{"stream.cluster.listen", k.c.Stream.Cluster.Listen})
-	}
-	listeners = append(listeners, listener{"hooks.listen", k.c.Hooks.Listen})
+	listeners := k.c.listeners()
 	for i, a := range listeners {
 		for _, b := range listeners[:i] {
 			if samePort(a.value, b.value) {
@@ -147,14 +157,11 @@ func everywhere(host string) bool {
 	return host == "" || err == nil && addr.IsUnspecified()
 }
 
-// listen checks host:port and returns the host.
-func (k *check) listen(path, value string) (host string, ok bool) {
-	host, _, err := SplitListen(value)
-	if err != nil {
+// listen checks host:port.
+func (k *check) listen(path, value string) {
+	if _, _, err := SplitListen(value); err != nil {
 		k.refuse(path, strictyaml.Quote(value)+" is not host:port", "write one such as 127.0.0.1:8420")
-		return "", false
 	}
-	return host, true
 }
 
 // SplitListen takes host:port apart. The port may be 0, which is a free one, and the

@@ -6,7 +6,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
 
-// WebSection is how this node serves web chats.
+// WebSection names the proxies that do TLS in front of the API and the hooks.
 type WebSection struct {
 	Proxies []string // addresses and networks whose X-Forwarded-For is believed
 }

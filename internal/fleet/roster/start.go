@@ -153,7 +153,7 @@ func (r *Keeper) bringOnce(ctx context.Context, doc *Document, next events.Compa
 	if len(lost) > 0 {
 		r.Log.Error("company_changes_dropped", "file", doc.Name, "revision", applied.Revision, "replaced", now.Revision, "changes", len(lost), "diff", diffOf(lost),
 			"do", fmt.Sprintf("nothing, if that was meant; else go back with `tenure company show --revision %d | tenure company apply - --reason 'undo the restart'`, "+
-				"and copy these changes into the file; with company.keep_applied in the node file, a restart does not drop them", now.Revision))
+				"and copy these changes into the file; a node with company.keep_applied, which is the default of `tenure run`, does not drop them", now.Revision))
 	}
 	if gone := removed(now.Seats, next.Seats); len(gone) > 0 {
 		r.Log.Warn("company_seats_removed", "file", doc.Name, "revision", applied.Revision, "removed", len(gone), "seats", gone[:min(len(gone), maxNamed)],

@@ -23,7 +23,7 @@ const (
 type fleet struct{ *network }
 
 func startFleet(ctx context.Context, n *network, program, company string, flags ...string) (fleet, error) {
-	for name, text := range map[string]string{"company.yaml": company, "tokens": "bench:" + token, "token": token} {
+	for name, text := range map[string]string{"company.yaml": company, "tokens": "bench:" + token + " admin", "token": token} {
 		if err := os.WriteFile(filepath.Join(n.dir, name), []byte(text), 0o600); err != nil {
 			return fleet{}, err
 		}
@@ -33,7 +33,7 @@ func startFleet(ctx context.Context, n *network, program, company string, flags 
 		m.command = []string{
 			program, "run", "--company", "company.yaml", "--node-id", m.id, "--data-dir", m.id,
 			"--api-listen", m.ip + apiPort, "--api-tokens", "tokens", "--hooks-listen", m.ip + hooksPort, "--web-proxies", n.host.ip,
-			"--coordination-type", "embedded-kv", "--stream-replicas", fmt.Sprint(servers),
+			"--plaintext", "--coordination-type", "embedded-kv", "--stream-replicas", fmt.Sprint(servers),
 		}
 		m.command = append(m.command, flags...)
 		if i < servers {

@@ -78,7 +78,7 @@ func startFleet(ctx context.Context, program, dir, company string, servers int, 
 		flags := append([]string{"--company", doc, "--node-id", id}, common...)
 		if servers > 1 {
 			flags = append(flags, "--coordination-type", "embedded-kv", "--stream-replicas", fmt.Sprint(servers), "--stream-cluster-name", "bench",
-				"--stream-cluster-listen", route, "--stream-cluster-routes", "nats-route://"+strings.Join(routes, ",nats-route://"))
+				"--stream-cluster-listen", route, "--stream-cluster-routes", "nats-route://node:secret@"+strings.Join(routes, ",nats-route://node:secret@"))
 		}
 		n, err := start(ctx, program, filepath.Join(dir, id), flags...)
 		if err != nil {

@@ -53,7 +53,7 @@ func TestImage(t *testing.T) {
 	write(t, node+"/secrets/model-key", modelKey, 0o600)
 	run(t, "chown", "-R", "10001", node)
 	args := []string{"--network", "host", "--volume", node + ":/var/lib/tenure",
-		"--env", "TENURE_SECRETS__DIR=secrets", "--env", "TENURE_HOOKS__LISTEN=" + machine + ":8430", "tenure"}
+		"--env", "TENURE_SECRETS__DIR=secrets", "--env", "TENURE_HOOKS__LISTEN=" + machine + ":8430", "--env", "TENURE_PLAINTEXT=true", "tenure"}
 	t.Setenv("TENURE_TOKEN_FILE", dir+"/single/admin.token")
 	send := []string{"tenure", "send", "support", "--id", "order-1", "--data", `{"text":"is it paid?"}`, "--wait=1m"}
 

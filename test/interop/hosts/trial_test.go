@@ -68,7 +68,7 @@ func (f *fleet) renew(expiry time.Time) {
 	}
 
 	for _, id := range f.running() {
-		if got := f.firstExpiry(id); got.Before(expiry.AddDate(4, 0, 0)) {
+		if got := f.firstExpiry(id); got.Before(expiry.AddDate(2, 0, 0)) {
 			f.T.Errorf("after the renewal, the metric of %s says %v", id, got)
 		}
 	}

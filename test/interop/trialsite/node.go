@@ -37,10 +37,10 @@ logging: {level: warn}
 
 // StartFleet starts three nodes, each with a replica of the event log, and returns when all are ready.
 func (s Site) StartFleet(options NodeOptions) (nodes []*Node) {
-	const clustered = `{replicas: 3, cluster: {name: trial, listen: %q, routes: ["nats-route://%s"]}}`
+	const clustered = `{replicas: 3, cluster: {name: trial, listen: %q, routes: ["nats-route://node:secret@%s"]}}`
 	routes := s.FreeAddrs(3)
 	for i, route := range routes {
-		stream := fmt.Sprintf(clustered, route, strings.Join(routes, `", "nats-route://`))
+		stream := fmt.Sprintf(clustered, route, strings.Join(routes, `", "nats-route://node:secret@`))
 		n := s.NewNode(fmt.Sprint("node-", i+1), stream, options)
 		nodes = append(nodes, n)
 		s.Start(n)

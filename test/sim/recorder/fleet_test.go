@@ -55,7 +55,7 @@ type member struct {
 }
 
 func (f *fleet) start(ids ...string) {
-	tokens, err := graph.ParseTokens("tokens", "ops:"+tokenOf("ops")+"\nada:"+tokenOf("ada")+" decide")
+	tokens, err := graph.ParseTokens("tokens", "ops:"+tokenOf("ops")+" admin\nada:"+tokenOf("ada")+" decide")
 	f.must(err)
 	for _, id := range ids {
 		n := &member{api: newListener(), hooks: newListener(), tools: &tools{}}
