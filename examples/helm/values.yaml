@@ -10,11 +10,16 @@ image:
 # Leave it empty to use only `tenure company apply`.
 company: ""
 
-# The names of Secrets that you create. The chart makes none, so that no upgrade can replace them.
+# The names of Secrets that you create. No upgrade replaces them.
 secrets:
   fleet: tenure # has the keys cluster-secret and tokens
   seats: tenure-seats # has a key for each secret that the company names; it may be missing
   stores: tenure-stores # has the key archive.key if you set archive.store, and s3.keys if a store is a bucket
+  certificates: "" # has tls.crt, tls.key and ca.crt; if empty, the chart makes RELEASE-certificates, once
+
+# Use no TLS inside the cluster. Only for a network or a service mesh that encrypts.
+# This and secrets.certificates can change only while all pods are stopped.
+plaintext: false
 
 # The nodes that hold the event log.
 servers:
@@ -44,6 +49,7 @@ nodes:
 
 # web.proxies: the addresses or networks from which your ingress controller connects, such as [10.244.0.0/16].
 # Without them, all visitors of the web chat share the limits of one address. An Ingress requires them.
+# With them, the API and the hooks speak plain HTTP, and leave TLS to the controller. Without them, they speak HTTPS.
 # With GKE's own Ingress, also list its public address.
 proxies: []
 

@@ -1,6 +1,7 @@
 {{/* The container of a pod. It takes what tenure.pods takes. */}}
 {{- define "tenure.container" -}}
 {{- $values := .root.Values -}}
+{{- $scheme := include "tenure.scheme" .root -}}
 name: tenure
 image: {{ printf "%s:%s" $values.image.repository $values.image.tag | quote }}
 imagePullPolicy: {{ $values.image.pullPolicy }}
@@ -10,7 +11,7 @@ command: [tini, --, sleep, infinity]
 {{- else }}
 args: [run, --config, node.yaml{{ if $values.company }}, --company, company.yaml{{ end }}]
 readinessProbe:
-  httpGet: {path: /ready, port: api}
+  httpGet: {path: /ready, port: api, scheme: {{ $scheme }}}
   # A pause for a server's replicas to catch up before an update stops the next. It is only a delay from the container's
   # start, and proves nothing. With Parallel, minReadySeconds may give no pause at all.
   initialDelaySeconds: 15
@@ -18,12 +19,12 @@ readinessProbe:
   timeoutSeconds: 3
 # /health also answers while a node starts or has lost the other servers, when a restart would not help.
 livenessProbe:
-  httpGet: {path: /health, port: api}
+  httpGet: {path: /health, port: api, scheme: {{ $scheme }}}
   timeoutSeconds: 5
   failureThreshold: 6
   terminationGracePeriodSeconds: 30
 startupProbe:
-  httpGet: {path: /health, port: api}
+  httpGet: {path: /health, port: api, scheme: {{ $scheme }}}
   periodSeconds: 2
   timeoutSeconds: 2
   failureThreshold: 150
@@ -45,7 +46,11 @@ env:
     value: {{ include "tenure.urls" (dict "root" .root "scheme" "nats-route" "port" 8422) }}
   {{- else }}
   - name: TENURE_STREAM__URLS
-    value: {{ include "tenure.urls" (dict "root" .root "scheme" "nats" "port" 8421) }}
+    value: {{ include "tenure.urls" (dict "root" .root "scheme" (ternary "nats" "tls" (default false $values.plaintext)) "port" 8421) }}
+  {{- end }}
+  {{- if $values.plaintext }}
+  # Not in the node file, where an image of 0.6.0 would refuse the key.
+  - {name: TENURE_PLAINTEXT, value: "true"}
   {{- end }}
   {{- with $values.env }}
   {{- toYaml . | nindent 2 }}
@@ -66,6 +71,9 @@ volumeMounts:
   - {name: seats, mountPath: /run/tenure/seats, readOnly: true}
   {{- if include "tenure.storesSecret" . }}
   - {name: stores, mountPath: /run/tenure/stores, readOnly: true}
+  {{- end }}
+  {{- if not $values.plaintext }}
+  - {name: certificates, mountPath: /run/tenure/certificates, readOnly: true}
   {{- end }}
   - {name: tmp, mountPath: /tmp}
   {{- with $values.volumeMounts }}

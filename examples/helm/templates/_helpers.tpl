@@ -74,13 +74,26 @@ it. A node also refuses 1e-05, which is how toYaml writes a small number.
 {{- end -}}
 {{- end -}}
 
+{{/* The name of the Secret with the pods' certificate, or nothing if the network encrypts. */}}
+{{- define "tenure.certificates" -}}
+{{- if not .Values.plaintext -}}
+{{- .Values.secrets.certificates | default (printf "%s-certificates" (include "tenure.name" .)) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* What the API and the hooks speak. Behind a proxy, TLS is the proxy's job. */}}
+{{- define "tenure.scheme" -}}
+{{- $proxies := ((.Values.config).web).proxies | default .Values.proxies -}}
+{{- if or .Values.plaintext $proxies }}HTTP{{ else }}HTTPS{{ end -}}
+{{- end -}}
+
 {{/* The node file of a kind of pod: "server" or "node". A pod's id, and the URLs with the secret, are in its environment. */}}
 {{- define "tenure.nodeFile" -}}
 {{- $values := .root.Values -}}
 {{- $config := deepCopy ($values.config | default dict) -}}
 {{- include "tenure.tidy" $config -}}
 {{- if dig "api" "tls" "cert" "" $config -}}
-{{- fail "config.api.tls: the probes and the Ingress speak plain HTTP to the API; let the Ingress do TLS" -}}
+{{- fail "config.api.tls: name your certificate in secrets.certificates, or let the Ingress do TLS" -}}
 {{- end -}}
 {{- $stream := dict "type" "external" -}}
 {{- if eq .kind "server" -}}
@@ -98,5 +111,13 @@ it. A node also refuses 1e-05, which is how toYaml writes a small number.
   "web" (dict "proxies" ($values.proxies | default list))
   "secrets" (dict "dir" "/run/tenure/seats")
 -}}
+{{- if not $values.plaintext -}}
+{{- $pair := dict "cert" "/run/tenure/certificates/tls.crt" "key" "/run/tenure/certificates/tls.key" -}}
+{{- $_ := set $file.stream "tls" (merge (dict "ca" "/run/tenure/certificates/ca.crt") $pair) -}}
+{{- if eq (include "tenure.scheme" .root) "HTTPS" -}}
+{{- $_ := set $file.api "tls" $pair -}}
+{{- $_ := set $file.hooks "tls" $pair -}}
+{{- end -}}
+{{- end -}}
 {{- mustMergeOverwrite (deepCopy $file) (include "tenure.stores" . | fromYaml) $config | toYaml -}}
 {{- end -}}

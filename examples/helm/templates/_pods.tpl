@@ -43,6 +43,7 @@ metadata:
   labels: {{- include "tenure.labels" .root | nindent 4 }}
   annotations:
     tenure/servers: {{ $values.servers.count | quote }}
+    tenure/certificates: {{ include "tenure.certificates" .root | quote }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ .pods.count }}
@@ -115,6 +116,12 @@ spec:
             optional: true
         {{- with include "tenure.storesSecret" . }}
         - name: stores
+          secret:
+            secretName: {{ quote . }}
+            defaultMode: 0400
+        {{- end }}
+        {{- with include "tenure.certificates" .root }}
+        - name: certificates
           secret:
             secretName: {{ quote . }}
             defaultMode: 0400

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	natsserver "github.com/nats-io/nats-server/v2/server"
 )
@@ -17,7 +18,10 @@ func advertise(opts *natsserver.Options, cert *x509.Certificate) {
 	own := slices.DeleteFunc(slices.Clone(opts.Routes), func(route *url.URL) bool {
 		return route.Port() != strconv.Itoa(opts.Cluster.Port) || cert.VerifyHostname(route.Hostname()) != nil
 	})
-	if len(own) != 1 { // servers that share a certificate cannot tell
+	if len(own) > 1 { // servers share the certificate, as the pods of a StatefulSet do, whose hosts begin with their names
+		own = slices.DeleteFunc(own, func(route *url.URL) bool { return !strings.HasPrefix(route.Hostname()+".", opts.ServerName+".") })
+	}
+	if len(own) != 1 {
 		return
 	}
 

@@ -1,6 +1,7 @@
 package containers_test
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"os/exec"
@@ -127,6 +128,51 @@ func TestChartRendersGuards(t *testing.T) {
 	}
 }
 
+// mountCertificates writes the files of the chart's Secret, and returns what puts their paths into a node file.
+func mountCertificates(t *testing.T, m manifests) *strings.Replacer {
+	t.Helper()
+	dir := t.TempDir()
+	for _, name := range []string{"ca.crt", "tls.crt", "tls.key"} {
+		text, err := base64.StdEncoding.DecodeString(field(t, m["Secret/tenure-certificates"], "data "+name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		write(t, dir+"/"+name, string(text), 0o600)
+	}
+
+	return strings.NewReplacer("/run/tenure/certificates", dir)
+}
+
+// TestChartRendersCertificates checks what encrypts each listener.
+func TestChartRendersCertificates(t *testing.T) {
+	workDir(t)
+	const cert, container = "/run/tenure/certificates/tls.crt", "spec template spec containers tenure "
+	type encryption struct{ made, mounted, stream, http, probe, url, plaintext string }
+	for values, want := range map[string]encryption{
+		"plaintext=false":               {"true", "tenure-certificates", cert, cert, "HTTPS", "tls", ""},
+		"proxies={10.0.0.0/8}":          {"true", "tenure-certificates", cert, "", "HTTP", "tls", ""},
+		"config.web.proxies={10.0.0.1}": {"true", "tenure-certificates", cert, "", "HTTP", "tls", ""},
+		"secrets.certificates=own":      {"", "own", cert, cert, "HTTPS", "tls", ""},
+		"plaintext=true":                {"", "", "", "", "HTTP", "nats", "true"},
+	} {
+		m := render(t, "--set", "nodes.count=1,"+values)
+		scheme, _, _ := strings.Cut(field(t, m["StatefulSet/tenure-node"], container+"env TENURE_STREAM__URLS value"), ":")
+		for _, kind := range []string{"server", "node"} {
+			pods, file := m["StatefulSet/tenure-"+kind], field(t, m["ConfigMap/tenure-"+kind], "data node.yaml")
+			got := encryption{
+				made:    field(t, m["Secret/tenure-certificates"], "immutable"),
+				mounted: field(t, pods, "spec template spec volumes certificates secret secretName"),
+				stream:  field(t, file, "stream tls cert"), http: field(t, file, "api tls cert"),
+				probe: field(t, pods, container+"readinessProbe httpGet scheme"), url: scheme,
+				plaintext: field(t, pods, container+"env TENURE_PLAINTEXT value"),
+			}
+			if got != want || field(t, file, "hooks tls cert") != want.http {
+				t.Errorf("a %s with %s has %+v, want %+v:\n%s", kind, values, got, want, file)
+			}
+		}
+	}
+}
+
 // TestChartRendersStores checks that the servers get the stores and their keys, and that other pods get neither.
 func TestChartRendersStores(t *testing.T) {
 	workDir(t)
@@ -157,6 +203,7 @@ func TestChartRendersTypedValues(t *testing.T) {
 	t.Setenv("TENURE_NODE__ID", "tenure-server-0")
 	t.Setenv("TENURE_API__TOKENS", write(t, dir+"/tokens", "admin:"+token+" admin\n", 0o600))
 	t.Setenv("TENURE_SECRETS__DIR", t.TempDir())
+	mount := mountCertificates(t, render(t))
 	t.Setenv("TENURE_STREAM__CLUSTER__ROUTES", "nats-route://node:0123456789abcdef@a:8422,nats-route://node:0123456789abcdef@b:8422,nats-route://node:0123456789abcdef@c:8422")
 	for _, tt := range []struct{ values, path, want string }{
 		{"proxies:", "web proxies", "[]"},
@@ -174,7 +221,7 @@ func TestChartRendersTypedValues(t *testing.T) {
 		if got := field(t, node, tt.path); got != tt.want {
 			t.Errorf("with %q, %s is %q, want %q", tt.values, tt.path, got, tt.want)
 		}
-		if _, err := try(t, "tenure", "config", "check", "--config", write(t, dir+"/node.yaml", node, 0o644)); err != nil {
+		if _, err := try(t, "tenure", "config", "check", "--config", write(t, dir+"/node.yaml", mount.Replace(node), 0o644)); err != nil {
 			t.Errorf("with %q: %v", tt.values, err)
 		}
 	}
@@ -230,6 +277,10 @@ func TestChartInACluster(t *testing.T) {
 
 	if _, err := try(t, "helm", "upgrade", "tenure", chart, "--reuse-values", "--set", "servers.count=5"); err == nil || !strings.Contains(err.Error(), "cannot change") {
 		t.Fatalf("the number of servers may change: %v", err)
+	}
+
+	if _, err := try(t, "helm", "upgrade", "tenure", chart, "--reuse-values", "--set", "plaintext=true"); err == nil || !strings.Contains(err.Error(), "first stop all") {
+		t.Fatalf("a running fleet may lose its certificates: %v", err)
 	}
 
 	t.Log("the seat's holder is lost under mail, and comes back at another address")
