@@ -27,7 +27,8 @@ func (stalledDownloads) PutFile(context.Context, records.Request, []byte) (recor
 func TestOneTokenGetsHalfOfTheTransfers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		deps := newWorld().deps(t)
-		deps.Estate, deps.Tokens = stalledDownloads{}, tokens(t, "ann:"+annsToken+" admin", "reader:"+readersToken+" read")
+		deps.Estate = stalledDownloads{}
+		deps.Tokens = tokens(t, "ann:"+annsToken+" admin", "reader:"+readersToken+" read")
 		h := graph.New(deps)
 		transfer := func(method, token string) *httptest.ResponseRecorder {
 			w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), method, "/files/a.txt", strings.NewReader("a"))

@@ -154,7 +154,8 @@ func TestEveryMutationHasARole(t *testing.T) {
 func TestRevokedTokenEndsAFollower(t *testing.T) {
 	w := history(t)
 	deps := w.deps(t)
-	before, after := deps.Tokens(), tokens(t, "bob:fedcba9876543210 admin")()
+	before := deps.Tokens()
+	after := tokens(t, "bob:fedcba9876543210 admin")()
 	var revoked atomic.Bool
 	deps.Tokens = func() *graph.Tokens {
 		if revoked.Load() {

@@ -63,7 +63,8 @@ func TestTranscriptFollower(t *testing.T) {
 	w := acme(t)
 	w.written = make(chan []graph.TranscriptEntry)
 	deps := w.deps(t)
-	before, after := deps.Tokens(), tokens(t, "bob:fedcba9876543210 admin")()
+	before := deps.Tokens()
+	after := tokens(t, "bob:fedcba9876543210 admin")()
 	var revoked atomic.Bool
 	deps.Tokens = func() *graph.Tokens {
 		if revoked.Load() {

@@ -52,7 +52,7 @@ func runCertified(t *testing.T, cfg nodeconfig.Config, authority *certstest.Cert
 	cfg.API.Tokens = filepath.Join(dir, "tokens")
 
 	companyFile := filepath.Join(dir, "company.yaml")
-	for file, text := range map[string]string{cfg.API.Tokens: "ada:" + certifiedToken, companyFile: "company: {name: Acme}\nroles: [{handle: dev, runner: {echo: {}}}]"} {
+	for file, text := range map[string]string{cfg.API.Tokens: "ada:" + certifiedToken + " admin", companyFile: "company: {name: Acme}\nroles: [{handle: dev, runner: {echo: {}}}]"} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/lib/exitcode"
+	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
 
 // TestRestartWithAnEditedFile: `tenure run` keeps a change that somebody has applied, and `tenure dev` follows its file.
@@ -18,7 +19,10 @@ func TestRestartWithAnEditedFile(t *testing.T) {
 	const first = "company: {name: Acme}\nroles:\n- {handle: desk, runner: {echo: {}}}\n"
 	const applied = first + "- {handle: ada, kind: human}\n"
 	const edited = first + "- {handle: bob, kind: human}\n"
-	for command, want := range map[string]string{"run --api-listen": applied, "dev --listen": edited} {
+	for command, want := range map[string]struct{ logged, company string }{
+		"run --api-listen": {"company_file_conflicts", applied},
+		"dev --listen":     {"company_changes_dropped", edited},
+	} {
 		file := fileOf(t, "company.yaml", first)
 		args := append(strings.Fields(command), "127.0.0.1:0", "--data-dir", t.TempDir(), "--company", file)
 		node := startNode(t, args...)
@@ -26,9 +30,12 @@ func TestRestartWithAnEditedFile(t *testing.T) {
 		node.stop()
 
 		writeFile(t, file, edited)
-		if got, _, _ := startNode(t, args...).tenure("company", "show"); got != want {
-			t.Errorf("%s: the company is\n%s\nwant\n%s", command, got, want)
-		}
+		node = startNode(t, args...)
+		node.await(startLimit, "msg="+want.logged)
+		fleettest.Eventually(t, startLimit, command+" has the company\n"+want.company, func() bool {
+			got, _, _ := node.tenure("company", "show")
+			return got == want.company
+		})
 	}
 }
 
@@ -38,7 +45,9 @@ func TestMailOverNATSNeedsTheSecret(t *testing.T) {
 		broker := natstest.FreePorts(t, 1)[0]
 		startNode(t, "run", "--data-dir", t.TempDir(), "--api-listen", "127.0.0.1:0", "--company", echoFile(t, 1), "--stream-listen", broker, flag)
 		nc, err := nats.Connect("nats://"+broker, nats.Timeout(time.Minute))
-		nc.Close()
+		if err == nil {
+			nc.Close()
+		}
 		if !errors.Is(err, want) {
 			t.Errorf("%s: connecting gives %v, want %v", flag, err, want)
 		}

@@ -158,7 +158,8 @@ func TestChartRendersCertificates(t *testing.T) {
 		m := render(t, "--set", "nodes.count=1,"+values)
 		scheme, _, _ := strings.Cut(field(t, m["StatefulSet/tenure-node"], container+"env TENURE_STREAM__URLS value"), ":")
 		for _, kind := range []string{"server", "node"} {
-			pods, file := m["StatefulSet/tenure-"+kind], field(t, m["ConfigMap/tenure-"+kind], "data node.yaml")
+			pods := m["StatefulSet/tenure-"+kind]
+			file := field(t, m["ConfigMap/tenure-"+kind], "data node.yaml")
 			got := encryption{
 				made:    field(t, m["Secret/tenure-certificates"], "immutable"),
 				mounted: field(t, pods, "spec template spec volumes certificates secret secretName"),
