@@ -96,7 +96,8 @@ func readStructured(body []byte, attributes map[string]string) []byte {
 		if line(name, value) != nil {
 			return body // it could not be passed on in a header
 		}
-		if value != "" {
+		ofCustomer := name == HeaderSender || name == HeaderConversation
+		if value != "" || (ofCustomer && event[name] != nil) { // see namesCustomer
 			found[name] = value
 		}
 	}

@@ -194,6 +194,10 @@ func DecodeMail(s Subjects, msg Message) (Mail, error) {
 	if m.Baggage.ReplyFor == "" && strings.HasPrefix(m.Baggage.ReplyTo, CallbackPrefix) {
 		m.Baggage.ReplyFor = m.ID
 	}
+	if m.Baggage.Scope == "" && m.Sender+m.Conversation == "" && namesCustomer(msg.Header) {
+		m.Baggage.Scope = MailScope(m.ID)
+	}
+
 	err := errors.Join(present("header "+HeaderID, m.ID), present("header "+HeaderType, m.Type))
 	if questions := msg.Header.Get(HeaderQuestions); err == nil && questions != "" {
 		err = json.Unmarshal([]byte(questions), &m.Questions)
@@ -213,4 +217,11 @@ func DecodeMail(s Subjects, msg Message) (Mail, error) {
 		m.Time = msg.At // senders on plain NATS may leave it out
 	}
 	return m, nil
+}
+
+// namesCustomer reports whether mail has a header for its sender or its conversation, even an empty one.
+func namesCustomer(h Header) bool {
+	_, sender := h[HeaderSender]
+	_, conversation := h[HeaderConversation]
+	return sender || conversation
 }

@@ -77,7 +77,7 @@ func TestRefusedForms(t *testing.T) {
 	deps, role := w.deps(t), c.Roles[0]
 	deps.Attachments = &attach.Store{
 		Blobs: &blob.Store{Broker: store, Limit: func() int64 { return 1 << 30 }}, Allowance: role.Allowance.Check,
-		Mode: func(string) events.ScopeMode { return events.ScopeSeat },
+		Scope: func(events.Mail) string { return "" },
 	}
 	const head, end = "--b\r\nContent-Disposition: form-data; name=f; filename=a", "\r\n--b--\r\n"
 	long := strings.Repeat("a", 20<<10)

@@ -107,6 +107,9 @@ func speakFor(m *events.Mail, s *model.MessageSender) error {
 		}
 	case s.Handle == nil && s.Platform != nil && s.ID != nil && !strings.Contains(*s.Platform, ":"):
 		m.Sender = *s.Platform + ":" + *s.ID
+		if !events.DistinctSender(m.Sender) {
+			return model.Badf("sender", "write both platform and id, in UTF-8 without U+FFFD; otherwise several customers would share one memory")
+		}
 	default:
 		return model.Badf("sender", "write either handle, or platform and id; a platform has no colon")
 	}

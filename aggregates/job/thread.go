@@ -38,6 +38,26 @@ func ThreadOf(j Record) Thread {
 	return NewThread(j.Baggage.Scope, j.Conversation, j.Schedule)
 }
 
+// Cause returns what j tells of the mail that began its work: enough to find the memory scope of that mail.
+func Cause(j Record) events.Mail {
+	m := events.Mail{Handle: j.Handle, ID: FinishedID(j.ID()), Sender: j.Sender, Conversation: j.Conversation, Baggage: j.Baggage}
+	if !strings.Contains(j.Sender, ":") { // it may be a program that writes for many customers
+		m.Sender, m.Source = "", j.Sender
+	}
+	if _, ofJob := events.JobKey(j.Conversation); ofJob {
+		m.Conversation = ""
+	}
+
+	switch {
+	case j.Schedule != "":
+		m.ID = events.ScheduleMailID(j.Schedule, j.ID())
+	case len(j.Mail) > 0 && len(j.Mail[0].EventIDs) > 0:
+		m.ID = j.Mail[0].EventIDs[0]
+	}
+
+	return m
+}
+
 // Shares reports whether two pieces of work have one scope, and one conversation or schedule.
 func (t Thread) Shares(u Thread) bool {
 	return t.Scope == u.Scope && (t.OfSender && u.OfSender || t.Conversation != "" && t.Conversation == u.Conversation || t.Schedule != "" && t.Schedule == u.Schedule)

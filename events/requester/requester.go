@@ -65,7 +65,7 @@ func channelOf(m events.Mail) string {
 	switch {
 	case m.Actor != "":
 		return API
-	case strings.HasPrefix(m.ID, "hook:"):
+	case strings.HasPrefix(m.ID, events.HookMailPrefix):
 		return Webhook
 	case events.ScheduleOf(m.ID) != "":
 		return Schedule

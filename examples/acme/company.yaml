@@ -72,9 +72,6 @@ roles:
     # If its node is lost, another takes over after 6 s instead of the fleet's lease TTL. That suits
     # a model best: a program that loses its lease starts its turn again, so `validate` warns.
     lease_ttl: 6s
-    # What one customer says is never shown in the turn of another. The program writes no files, so it needs no
-    # `session: conversation`, which `validate` suggests.
-    memory: {scope: sender}
     budget: {usd: {day: 20}}
     # Strangers talk to this seat, so it has no tool that writes shared pages or files.
     seat_tools: [send, ask, remember, recall, list_tasks, get_task, add_task, claim_task, update_task, withdraw]

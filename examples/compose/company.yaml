@@ -5,6 +5,5 @@ company:
 roles:
   - handle: support
     runner: {echo: {}}
-    memory: {scope: conversation}
     budget: {turns: {day: 500}}
     web: {origins: [https://www.shop.example]}

@@ -8,6 +8,6 @@ roles:
   - {handle: lead, title: Team lead, runner: {echo: {}}}
   - {handle: writer, title: Writer, runner: {echo: {}}}
   - {handle: reviewer, title: Reviewer, runner: {echo: {}}}
-  - {handle: support, title: Customer support, memory: {scope: sender}, runner: {echo: {}}}
+  - {handle: support, title: Customer support, runner: {echo: {}}}
   - {handle: ops, title: Operations, runner: {echo: {}}}
   - {handle: research, title: Research, runner: {echo: {}}}

@@ -86,7 +86,7 @@ roles:
     price: &price {input: 2, cached: 0.2, output: 10} # your model's dollars per million tokens
     budget: {turns: {day: 300}}
     allowance: {jobs: 5} # how many approvals, questions and escalations of one customer or IP address can wait for ada
-    memory: {scope: conversation} # no customer's words reach another
+    memory: {scope: conversation} # anybody can forge the sender of an e-mail
 
     # How customers reach it.
     web:

@@ -174,6 +174,9 @@ func (h Handler) send(w http.ResponseWriter, r *http.Request) (c completion, lea
 	id, sent, err := h.mailID(r, who, q.Mail, body)
 	if q.Mail.ID = id; err == nil && !sent {
 		q.Mail.Baggage.TraceParent = r.Header.Get(events.HeaderTraceParent)
+		if q.Unnamed {
+			q.Mail.Baggage.Scope = events.MailScope(who.Qualify(id))
+		}
 		err = h.Node.Send(ctx, q.Mail, q.Files)
 	}
 

@@ -24,6 +24,8 @@ type Request struct {
 	Files       []adapter.Upload
 	Stream      bool
 	StreamUsage bool
+	// Unnamed says that the request has a field for its user or its chat, but none that names one.
+	Unnamed bool
 }
 
 // wireRequest has the fields that matter. Others, such as temperature, are the seat's own business.
@@ -42,8 +44,19 @@ type wireRequest struct {
 	ResponseFormat struct {
 		Type string `json:"type"`
 	} `json:"response_format"`
-	User             string `json:"user"`
-	SafetyIdentifier string `json:"safety_identifier"`
+	User             optional `json:"user"`
+	SafetyIdentifier optional `json:"safety_identifier"`
+}
+
+// optional is a string that tells whether it was sent, even as "" or null.
+type optional struct {
+	text string
+	sent bool
+}
+
+func (o *optional) UnmarshalJSON(data []byte) error {
+	o.sent = true
+	return json.Unmarshal(data, &o.text)
 }
 
 type wireMessage struct {
@@ -136,12 +149,13 @@ func Parse(h http.Header, body []byte) (Request, error) {
 	if q.Mail.Conversation, err = conversationOf(h); err != nil {
 		return Request{}, err
 	}
-	if user := cmp.Or(h.Get("X-OpenWebUI-User-Id"), w.SafetyIdentifier, w.User); user != "" {
-		q.Mail.Sender = intake.ChatSender + user
-		if err := intake.Line("user", user, intake.MaxText-len(intake.ChatSender)); err != nil {
+	if user := cmp.Or(h.Get(headerUser), w.SafetyIdentifier.text, w.User.text); user != "" {
+		if q.Mail.Sender, err = intake.ChatUser("user", user); err != nil {
 			return Request{}, err
 		}
 	}
+	q.Unnamed = q.Mail.Sender+q.Mail.Conversation == "" && w.hasKeyField(h)
+
 	if q.Files, err = w.Messages[last].Content.files(); err != nil {
 		return Request{}, err
 	}
@@ -160,6 +174,20 @@ func Parse(h http.Header, body []byte) (Request, error) {
 		return Request{}, p
 	}
 	return q, nil
+}
+
+// The headers that name a request's user or chat.
+const (
+	headerUser         = "X-OpenWebUI-User-Id"
+	headerConversation = "Tenure-Conversation"
+	headerOpenWebUI    = "X-OpenWebUI-Chat-Id"
+	headerLibreChat    = "X-LibreChat-Conversation-Id"
+)
+
+// hasKeyField reports whether the request has a field for its user or its chat.
+func (w wireRequest) hasKeyField(h http.Header) bool {
+	sent := func(header string) bool { return len(h.Values(header)) > 0 }
+	return w.User.sent || w.SafetyIdentifier.sent || slices.ContainsFunc([]string{headerUser, headerConversation, headerOpenWebUI, headerLibreChat}, sent)
 }
 
 // items counts the commas outside the strings of some JSON.
@@ -189,7 +217,7 @@ func (w wireRequest) check(h http.Header) (last int, err error) {
 		return m.Role != "system" && m.Role != "developer" && m.Content.text(true) != ""
 	})
 	switch task := h.Get("X-OpenWebUI-Task"); {
-	case task != "" && !isPlaceholder(task):
+	case task != "" && !intake.IsPlaceholder(task):
 		err = unsupported("X-OpenWebUI-Task", "a seat does not make the front end's titles, tags or suggestions; choose another task model")
 	case w.Model == "":
 		err = bad("model", "name a seat; GET /v1/models lists them")
@@ -220,22 +248,18 @@ func demandsCall(choice json.RawMessage) bool {
 	return mode != "" && mode != "auto" && mode != "none"
 }
 
-// isPlaceholder reports whether a front end has sent its template in place of a value.
-func isPlaceholder(value string) bool { return strings.Contains(value, "{{") }
-
 // conversationOf returns the conversation that the headers name, or "". Ids that many chats share name none.
 func conversationOf(h http.Header) (string, error) {
-	const header = "Tenure-Conversation"
-	if name := h.Get(header); isPlaceholder(name) {
-		return "", bad(header, "the front end has not filled in %.60q, so all its chats would share one conversation", name)
+	if name := h.Get(headerConversation); intake.IsPlaceholder(name) {
+		return "", bad(headerConversation, "the front end has not filled in %.60q, so all its chats would share one conversation", name)
 	} else if name != "" {
-		return name, intake.Line(header, name, intake.MaxText)
+		return name, intake.Key(headerConversation, name, intake.MaxText)
 	}
-	for _, front := range []struct{ header, prefix string }{{"X-OpenWebUI-Chat-Id", "openwebui:"}, {"X-LibreChat-Conversation-Id", "librechat:"}} {
+	for _, front := range []struct{ header, prefix string }{{headerOpenWebUI, "openwebui:"}, {headerLibreChat, "librechat:"}} {
 		id := h.Get(front.header)
 		// The temporary chats of Open WebUI are "local", or are named for the browser's connection.
-		if kind, _, _ := strings.Cut(id, ":"); !isPlaceholder(id) && !slices.Contains([]string{"", "local", "temporary", "new", "null", "undefined"}, kind) {
-			return front.prefix + id, intake.Line(front.header, id, intake.MaxText-len(front.prefix))
+		if kind, _, _ := strings.Cut(id, ":"); !intake.IsPlaceholder(id) && !slices.Contains([]string{"", "local", "temporary", "new", "null", "undefined"}, kind) {
+			return front.prefix + id, intake.Key(front.header, id, intake.MaxText-len(front.prefix))
 		}
 	}
 	return "", nil

@@ -65,7 +65,7 @@ func New(node Node) http.Handler {
 		DisableLocalhostProtection: true, // it knows no names of proxies
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		ctx := context.WithValue(r.Context(), userKey{}, r.Header.Get(headerUser))
+		ctx := context.WithValue(r.Context(), userKey{}, r.Header.Values(headerUser))
 		h.ServeHTTP(w, r.WithContext(context.WithValue(ctx, requestKey{}, r.Context().Done())))
 	})
 }

@@ -27,9 +27,9 @@ type (
 	}
 	sendArgs struct {
 		waitArgs
-		Text         string `json:"text" jsonschema:"the message, with all that the seat needs: it cannot see your files or your conversation"`
-		Conversation string `json:"conversation,omitempty" jsonschema:"a name of your choice; the seat recalls earlier messages that had the same"`
-		ID           string `json:"id,omitempty" jsonschema:"an id that no other message has had, such as a UUID; if the call is cut off, repeat it with that id, and the work is done only once"`
+		Text         string  `json:"text" jsonschema:"the message, with all that the seat needs: it cannot see your files or your conversation"`
+		Conversation *string `json:"conversation,omitempty" jsonschema:"a name of your choice; the seat recalls earlier messages that had the same"`
+		ID           string  `json:"id,omitempty" jsonschema:"an id that no other message has had, such as a UUID; if the call is cut off, repeat it with that id, and the work is done only once"`
 	}
 	resultArgs struct {
 		waitArgs
@@ -91,17 +91,14 @@ func (s server) listSeats(ctx context.Context, _ struct{}) (any, error) {
 
 func (s server) send(ctx context.Context, a sendArgs) (work, error) {
 	mail := events.Mail{
-		Handle: a.Seat, ID: cmp.Or(a.ID, uuid.NewString()), Type: events.TaskAssigned, Conversation: a.Conversation,
+		Handle: a.Seat, ID: cmp.Or(a.ID, uuid.NewString()), Type: events.TaskAssigned,
 		Data: adapter.JSON(map[string]string{"text": a.Text}),
 	}
 	if strings.TrimSpace(a.Text) == "" {
 		return work{}, &intake.InvalidError{Field: "text", Problem: "it is empty"}
 	}
-	if user, _ := ctx.Value(userKey{}).(string); user != "" {
-		if err := intake.Line(headerUser, user, intake.MaxText-len(intake.ChatSender)); err != nil {
-			return work{}, err
-		}
-		mail.Sender = intake.ChatSender + user
+	if err := s.address(ctx, &mail, a.Conversation); err != nil {
+		return work{}, err
 	}
 	leave, err := s.node.Enter(ctx, a.Seat)
 	if err != nil {
@@ -122,6 +119,24 @@ func (s server) send(ctx context.Context, a sendArgs) (work, error) {
 		w.Status, w.Note = statusRunning, fmt.Sprintf("The seat has the message, but the wait has ended: %v. Call get_result with this id.", s.node.Explain(ctx, err))
 	}
 	return w, nil
+}
+
+// address gives a mail its sender and its conversation. If all that the caller has written of them is empty, the mail
+// shares no memory.
+func (s server) address(ctx context.Context, mail *events.Mail, conversation *string) (err error) {
+	users, _ := ctx.Value(userKey{}).([]string)
+	if conversation != nil {
+		mail.Conversation = *conversation
+	}
+
+	switch user := cmp.Or(users...); {
+	case user != "":
+		mail.Sender, err = intake.ChatUser(headerUser, user)
+	case mail.Conversation == "" && (len(users) > 0 || conversation != nil):
+		mail.Baggage.Scope = events.MailScope(s.node.Caller(ctx).Qualify(mail.ID))
+	}
+
+	return err
 }
 
 func (s server) result(ctx context.Context, a resultArgs) (work, error) {

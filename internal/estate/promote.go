@@ -69,7 +69,7 @@ func promotionOp(path string) string { return records.OpID("promote", path) }
 // scope is private to that scope, and text from outside must not become the company's instructions.
 func (s *Service) shareable(ctx context.Context, memories Memories, shared knowledge.SharedSkill) (first events.SkillLearned, seats []string) {
 	for _, handle := range shared.Seats {
-		if role, ok := s.Company().Role(handle); !ok || role.MemoryScope != events.ScopeSeat {
+		if role, ok := s.Company().Role(handle); !ok || !role.MemoryScope.Shares() {
 			continue
 		}
 		answer, err := memories.Ask(ctx, handle, knowledge.Inquiry{Want: knowledge.WantRow, ID: events.NewRowID(events.KindSkill, shared.Name)})

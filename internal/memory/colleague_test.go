@@ -79,7 +79,7 @@ func TestASeatWithoutAScopeKeepsThatOfItsMail(t *testing.T) {
 func TestASeatThatSharesOnPurposeIgnoresTheScopeOfItsMail(t *testing.T) {
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a := deskOf(t, f, "a")
-		a.Shares = func(string) bool { return true }
+		a.ScopeMode = func(string) (events.ScopeMode, bool) { return events.ScopeSeat, true }
 		a.up().learnsOf("kim", "sender:kim")
 		contains(t, a.asked("2", "sender:lee", "invoice").Memory(), "kim-mail", "kim-note", "kim-fact", "kim-skill")
 	})
@@ -89,7 +89,6 @@ func TestATurnOfARemovedRoleKeepsTheScopeOfItsMail(t *testing.T) {
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a := deskOf(t, f, "a")
 		a.ScopeMode = func(string) (events.ScopeMode, bool) { return events.ScopeSeat, false }
-		a.Shares = func(string) bool { return true }
 		a.up().learnsOf("kim", "sender:kim")
 		contains(t, a.asked("2", "sender:lee", "invoice").Memory(), "!kim-")
 	})

@@ -54,11 +54,10 @@ type Deps struct {
 	Reflects func(handle string) bool
 	// NoReflection, if not nil, reports whether the role has turned reflection off. No model then summarizes its turns either.
 	NoReflection func(handle string) bool
-	// ScopeMode returns how a seat's memory is divided. If it is nil, none is.
+	// ScopeMode returns how a seat's memory is divided. If it is nil, all have the default.
 	ScopeMode func(handle string) (mode events.ScopeMode, known bool)
-	// Shares reports whether all turns of an undivided seat use one memory. Otherwise, and if it is nil, a turn keeps
-	// the scope that its mail carries.
-	Shares func(handle string) bool
+	// IsRole reports whether the company has an agent or a person with that handle. If it is nil, it has none.
+	IsRole func(handle string) bool
 	Log    *slog.Logger
 	// Embeddings turns texts into vectors. If it is nil, searches go by words alone.
 	Embeddings *llm.Embeddings

@@ -8,17 +8,15 @@ import (
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
-// ScopeOf returns the scope of the work on a mail. A scope that the mail carries wins, also on an
-// undivided seat, which passes it on. A seat that forwards mail does not count as its sender: all
-// the customers that it writes about would share one scope.
+// ScopeOf returns the scope of the work on a mail.
 func (m *Memories) ScopeOf(mail events.Mail) string {
 	mode, _ := m.mode(mail.Handle)
-	return cmp.Or(mail.Baggage.Scope, mode.Scope(mail.Sender, mail.Conversation, mail.ID))
+	return mode.Of(mail, func(handle string) bool { return m.IsRole != nil && m.IsRole(handle) })
 }
 
 func (d Deps) mode(handle string) (mode events.ScopeMode, known bool) {
 	if d.ScopeMode == nil {
-		return events.ScopeSeat, true
+		return events.ScopeDefault, true
 	}
 	return d.ScopeMode(handle)
 }
@@ -29,10 +27,11 @@ func (d Deps) turnScope(r tool.Run) knowledge.Scope {
 	switch {
 	case !known: // the role was removed during the turn
 		return knowledge.Scope{Name: r.Baggage.Scope}
-	case mode == events.ScopeSeat && d.Shares != nil && d.Shares(r.Seat):
+	case mode == events.ScopeSeat, mode == events.ScopeDefault && r.Baggage.Scope == "":
 		return knowledge.Scope{}
+	case mode == events.ScopeDefault: // of the shared memory, a customer's turn reads only what came from her own turns
+		return knowledge.Scope{Name: r.Baggage.Scope, Mode: events.ScopeSender}
 	}
-	// Rows without a scope may quote anybody, so even on an undivided seat only mail without one reads them.
 	// Work that began before the memory was divided has no scope, and gets one of its own.
 	return knowledge.Scope{Name: cmp.Or(r.Baggage.Scope, mode.Scope("", "", cmp.Or(r.WorkKey, r.ID))), Mode: mode}
 }

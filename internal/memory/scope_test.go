@@ -150,6 +150,44 @@ func TestScopeSetLater(t *testing.T) {
 	})
 }
 
+// Earlier releases stored every customer's turn in the shared memory, as ScopeSeat does.
+func TestByDefaultACustomerReadsOnlyHerOwnTurnsInTheSharedMemory(t *testing.T) {
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		mode := events.ScopeSeat
+		a := deskOf(t, f, "a").divided(&mode).up()
+		a.IsRole = func(handle string) bool { return handle == "boss" }
+		for _, c := range []struct{ id, sender, conversation, mark string }{
+			{"1", "chat:ann", "lobby", "ann"},
+			{"2", "chat:ben", "lobby", "ben"},
+			{"3", "", "order-7", "cy"},
+			{"4", "boss", "order-7", "boss"},
+			{events.ScheduleMailID("daily", "1"), "", "order-7", "report"},
+		} {
+			v := a.visit(c.id, c.sender, c.conversation, `"parcel `+c.mark+`-mail"`)
+			v.call("remember", `{"text":"parcel %s-note"}`, c.mark)
+			steps := v.call("skill", `{"name":"parcel","body":"first ann-skill, then %s-skill","reason":"x"}`, c.mark)
+			contains(t, steps, "!refused")
+			v.end(`"ok"`)
+			if c.mark == "ben" {
+				mode = events.ScopeDefault
+				contains(t, a.visit("x", c.sender, "", `"parcel"`).call("skill", `{"name":"parcel"}`), "!ann-")
+				mode = events.ScopeSeat
+			}
+		}
+
+		mode = events.ScopeDefault
+		reads := func(sender, conversation string) string {
+			v := a.visit("9", sender, conversation, `"parcel"`)
+			return string(v.Memory()) + v.call("recall", `{"query":"parcel","limit":20}`)
+		}
+		contains(t, reads("chat:ann", "lobby"), "ann-mail", "ann-note", "!ben-", "!cy-", "!boss-", "!report-")
+		contains(t, reads("chat:ben", "lobby"), "ben-mail", "ben-note", "!ann-", "!cy-", "!boss-", "!report-")
+		contains(t, reads("", "order-7"), "cy-mail", "cy-note", "!ann-", "!ben-", "!boss-", "!report-")
+		contains(t, reads("", "lobby"), "!-mail", "!-note")
+		contains(t, reads("boss", ""), "ann-note", "ben-note", "cy-note", "boss-note", "report-note")
+	})
+}
+
 // marks finds the word by which each text of TestScopesStayApart names the customer it belongs to.
 var marks = regexp.MustCompile(`secret[a-z]+`)
 

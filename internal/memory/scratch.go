@@ -26,7 +26,6 @@ func NewScratch(role company.Role, place knowledge.Job) *Scratch {
 		Log:       log,
 		Place:     func(string) (knowledge.Job, bool) { return place, true },
 		ScopeMode: func(string) (events.ScopeMode, bool) { return role.MemoryScope, true },
-		Shares:    func(string) bool { return role.SharesMemory },
 	}}
 	// It is closed, so that nothing can start a writer.
 	s := &seat{Deps: m.Deps, handle: role.Handle, closed: true, used: map[events.RowID]events.RowUse{}, totals: totalRows{}}

@@ -16,6 +16,7 @@ import (
 
 // together begins n turns of ada, each in a conversation of its own, and has them all do something at once.
 func (d *desk) together(n int, do func(v visit)) {
+	d.IsRole = func(handle string) bool { return handle == "ada" }
 	visits := make([]visit, n)
 	for i := range visits {
 		visits[i] = d.visit(fmt.Sprint("m", i), "ada", fmt.Sprint("c", i), `"an order"`)
@@ -123,7 +124,7 @@ func TestManyLateTurnsReachTheHolder(t *testing.T) {
 func TestEachTurnNamesItsOwnSkills(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
-		a := deskOf(t, f, "a").up()
+		a := deskOf(t, f, "a").divided(new(events.ScopeSeat)).up()
 		a.says("skill", `{"name":"release","body":"Build, test, then publish.","reason":"new"}`, `"stored"`)
 		with := a.visit("with", "ada", "c1", `"publish"`)
 		with.call("skill", `{"name":"release"}`)

@@ -44,7 +44,7 @@ func TestOnlyAColleagueThatSharesOnPurposeReadsTwoCustomers(t *testing.T) {
 	const doc = `company: {name: Acme}
 estate: {}
 roles:
-  - {handle: support, runner: {exec: [agent]}, memory: {scope: sender}}
+  - {handle: support, runner: {exec: [agent]}}
   - {handle: billing, runner: {exec: [agent]}}
   - {handle: wiki, runner: {exec: [agent]}, memory: {scope: seat}}
   - {handle: depot, runner: {exec: [agent]}, memory: {}}

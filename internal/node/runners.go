@@ -3,7 +3,6 @@ package node
 import (
 	"crypto/rand"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/runner/model"
@@ -86,7 +85,7 @@ func (r runners) cliRunner(role company.Role) runner.Runner {
 	task += aboutDocuments(role) + whereItWorks(r.n.company(), role)
 	exec.Program, exec.Timeout = kind.Program[:1], agent.Timeout
 	// Agents keep sessions by folder, so turns that share one at once must not continue the newest.
-	forgets := role.MemoryScope != events.ScopeSeat || role.MaxTurns() > 1 && role.Dir != ""
+	forgets := !role.MemoryScope.Shares() || role.MaxTurns() > 1 && role.Dir != ""
 	return program.CLI{
 		Exec: exec, Kind: kind.ForSeat(agent.Args, forgets), Task: task, Gateway: r.n.Gateway,
 		Scope: r.scopeOf, ScopedKind: kind.ForSeat(agent.Args, true),
@@ -99,7 +98,7 @@ func (r runners) acpRunner(role company.Role) runner.Runner {
 	exec.Program, exec.Timeout = agent.Command, agent.Timeout
 	return program.ACP{
 		Exec: exec, Task: agent.Prompt + howTurnsWork + whoseToolsOverACP + aboutDocuments(role) + whereItWorks(r.n.company(), role), Permit: role.Runner.Permit(),
-		Gateway: r.n.Gateway, Forgets: role.MemoryScope != events.ScopeSeat, Scope: r.scopeOf,
+		Gateway: r.n.Gateway, Forgets: !role.MemoryScope.Shares(), Scope: r.scopeOf,
 	}
 }
 

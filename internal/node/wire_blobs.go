@@ -23,11 +23,7 @@ func (n *Node) blobs() *blob.Store {
 // wireAttachments takes files with mail, gives them to turns, and removes them once they have expired.
 func (n *Node) wireAttachments(memories *memory.Memories, allowances allowances, notices *notify.Service) (*attach.Store, module) {
 	files := &attach.Store{
-		Blobs: n.blobs(), Allowance: allowances.check, Screen: notices.Screen,
-		Mode: func(handle string) events.ScopeMode {
-			mode, _ := agents{n}.scopeMode(handle)
-			return mode
-		},
+		Blobs: n.blobs(), Allowance: allowances.check, Screen: notices.Screen, Scope: memories.ScopeOf,
 	}
 	if n.SeatsDir != "" {
 		program.RemovePlacedFiles(n.SeatsDir)

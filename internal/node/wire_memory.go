@@ -27,7 +27,7 @@ func (n *Node) wireMemory(ctx context.Context, meter *meter.Meter, providers *pr
 	memories := memory.New(memory.Deps{
 		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Models: r.ownModels, Meter: meter, Now: n.Now, Log: n.Log,
 		Place: a.place, Revision: n.roster.Applied, Reflects: r.reflects, ScopeMode: a.scopeMode, Served: answers{n}.served,
-		Shares: a.sharesMemory, NoReflection: r.off,
+		IsRole: a.isRole, NoReflection: r.off,
 		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) }, // it may be leaving already
 	})
 	r.memories = memories
@@ -54,10 +54,10 @@ func (a agents) scopeMode(handle string) (mode events.ScopeMode, known bool) {
 	return role.MemoryScope, known && role.Kind == company.Agent
 }
 
-func (a agents) sharesMemory(handle string) bool {
+func (a agents) isRole(handle string) bool {
 	c, _ := a.n.roster.Current()
-	role, _ := c.Role(handle)
-	return role.SharesMemory
+	_, known := c.Role(handle)
+	return known
 }
 
 // reflecting says who reflects on the turns of a seat.

@@ -141,9 +141,6 @@ func (w *Worker) control(ctx context.Context, b *mailbox, found batch) dispositi
 		return w.record(ctx, b.m, commands.Settlement{Seen: found.seqs()}, held)
 	}
 	if mail, resumes := due.Trigger(); resumes {
-		if w.Scope != nil { // the role may have been given a scope since
-			mail.Baggage.Scope = w.Scope(mail)
-		}
 		return w.start(ctx, &attempt{box: b, batch: found, todo: []trigger{{seq, mail}}, due: due})
 	}
 	if v := w.admit(ctx, b, w.Ready); v != proceed {

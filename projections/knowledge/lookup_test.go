@@ -44,7 +44,7 @@ func TestLookupsAgreeWithScans(t *testing.T) {
 		for n := range 150 {
 			customer := fmt.Sprint("p", r.IntN(4))
 			mode := []events.ScopeMode{events.ScopeSeat, events.ScopeSender, events.ScopeConversation}[r.IntN(3)]
-			scope := knowledge.Scope{Name: mode.Scope(customer, "with-"+customer, ""), Mode: mode}
+			scope := knowledge.Scope{Name: mode.Of(events.Mail{Sender: customer, Conversation: "with-" + customer}, nil), Mode: mode}
 			turns = append(turns, h.served(n, scope.Name, customer))
 			switch some := turns[r.IntN(len(turns))]; r.IntN(6) {
 			case 0:

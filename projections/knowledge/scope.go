@@ -12,7 +12,7 @@ import (
 // Scope is the part of a seat's memory that a turn may read and change.
 type Scope struct {
 	Name string           // see events.ScopeMode
-	Mode events.ScopeMode // attributes the rows that were stored without a scope
+	Mode events.ScopeMode // attributes the rows that were stored without a scope, unless it Shares
 }
 
 // Scope returns the scope in which the row was stored.
@@ -62,14 +62,18 @@ func (r Row) shared() bool {
 // divided belongs to the scope of the turns it comes from, or to events.MixedScope if they differ
 // or are unknown.
 func (s *Seat) ScopeOf(mode events.ScopeMode, r Row) string {
-	if stored := r.Scope(); stored != "" || mode == events.ScopeSeat {
+	if stored := r.Scope(); stored != "" || mode.Shares() {
 		return stored
 	}
 	switch e := r.Event.(type) {
 	case events.EpisodeRecorded:
 		return episodeScope(mode, e)
-	case events.NoteKept, events.SkillLearned:
-		return s.originScope(mode, e.Row().Origin)
+	case events.NoteKept:
+		return s.originScope(mode, e.Origin)
+	case events.SkillLearned:
+		if e.Prev == 0 || e.Origin.By == events.ByPerson { // else it may keep what another customer's turn wrote, unseen
+			return s.originScope(mode, e.Origin)
+		}
 	case events.PersonLearned:
 		return commonScope(e.Known, func(f events.KnownFact) string { return s.originScope(mode, f.Origin) })
 	}
@@ -80,6 +84,8 @@ func episodeScope(mode events.ScopeMode, e events.EpisodeRecorded) string {
 	switch {
 	case e.Origin.Scope != "":
 		return e.Origin.Scope
+	case mode == events.ScopeSender && events.ScheduleOf(cmp.Or(e.EventIDs...)) != "": // it may report on any customer
+		return events.MixedScope
 	case mode != events.ScopeSender || len(e.People) == 0:
 		return mode.Scope("", e.Conversation, "")
 	case len(e.People) > 1 || e.Summary != nil && e.Summary.Contacts[e.People[0]] < e.Summary.Turns:

@@ -14,7 +14,7 @@ import (
 const customerRoles = `  - {handle: ada, kind: human, email: ada@shop.example}
   - {handle: clerk, runner: $order, servers: [shop], approve: [shop__order], supervisor: ada}
   - {handle: reader, runner: $read}
-  - {handle: coder, runner: {agent: codex, prompt: Help., session: conversation}}
+  - {handle: coder, runner: {agent: codex, prompt: Help., session: conversation}, memory: {scope: conversation}}
   - {handle: keeper, runner: $keep, memory: {scope: sender}}
 `
 

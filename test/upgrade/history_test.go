@@ -67,7 +67,7 @@ func goOnInChatStyle(t *testing.T, release build) {
 	})
 	endpoint := httptest.NewServer(model)
 	defer endpoint.Close()
-	const doc = "servers: {shop: $shop}\nroles:\n  - {handle: desk, servers: [shop], approve: [shop__order], runner: {model: {prompt: Help.}}}\n"
+	const doc = "servers: {shop: $shop}\nroles:\n  - {handle: desk, servers: [shop], approve: [shop__order], memory: {scope: seat}, runner: {model: {prompt: Help.}}}\n"
 	s := newSite(t, doc)
 	n := s.node("n", "--chat-url", endpoint.URL+"/v1/chat/completions", "--chat-model", "m")
 	n.start(release).ready().do(`send desk --id m1 --conversation c --data '{"text":"Hello."}' --wait`, "Noted")

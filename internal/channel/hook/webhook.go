@@ -63,7 +63,7 @@ func (w webhook) parse(h http.Header, body []byte) (Accepted, error) {
 		return Ignored(), nil
 	}
 	m := &events.Mail{
-		Handle: w.To, ID: "hook:" + w.name + ":" + id, Conversation: w.ConversationOf(data.text), Data: data.raw,
+		Handle: w.To, ID: events.HookMailPrefix + w.name + ":" + id, Conversation: w.ConversationOf(data.text), Data: data.raw,
 		Baggage: events.Baggage{ReplyTo: company.ReplyAddress(w.PostTo)},
 	}
 	if m.Conversation != "" && !isLine(m.Conversation, maxConversation) {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
@@ -30,7 +29,7 @@ func (r Role) warnAgent(n strictyaml.Place) {
 			"write env: {"+mode+": agent} to let it write in its folder without asking, or read-only to confirm this")
 	}
 	resuming := map[string][]string{"claude-code": {"--continue", "-c"}, "codex": {"--last"}}[agent.Name]
-	if i := slices.IndexFunc(agent.Args, func(arg string) bool { return slices.Contains(resuming, arg) }); i >= 0 && r.MemoryScope != events.ScopeSeat {
+	if i := slices.IndexFunc(agent.Args, func(arg string) bool { return slices.Contains(resuming, arg) }); i >= 0 && !r.MemoryScope.Shares() {
 		n.Warn(agent.Args[i]+" would show "+r.Handle+" a session of another memory scope, so every turn begins a new one", "remove it from args")
 	}
 }

@@ -67,8 +67,6 @@ type Role struct {
 	NoReflection bool
 	// MemoryScope says whose turns share what the seat remembers.
 	MemoryScope events.ScopeMode
-	// SharesMemory: the file says `scope: seat`, so turns share the memory even if their mail carries a scope.
-	SharesMemory bool
 	// Secrets are those that the seat may use: the name in the document → the name on the nodes.
 	Secrets map[string]string
 	Env     map[string]string // of its program; a value may have ${secret:NAME}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
@@ -43,12 +44,13 @@ type Hook struct {
 
 var templatePath = lazy.Regexp(`\{[^{}]*\}`)
 
-// ConversationOf fills in the template. It returns "" if lookup does not find a path.
+// ConversationOf fills in the template. It returns "" if lookup does not find a path, or finds a value that
+// several customers could have.
 func (h Hook) ConversationOf(lookup func(path string) (string, bool)) string {
 	complete := true
 	text := templatePath.ReplaceAllStringFunc(h.Conversation, func(found string) string {
 		value, ok := lookup(strings.Trim(found, "{ }"))
-		complete = complete && ok
+		complete = complete && ok && events.Distinct(value)
 		return value
 	})
 	if !complete {

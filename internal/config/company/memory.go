@@ -9,20 +9,20 @@ var scopeModes = map[string]events.ScopeMode{
 	"seat": events.ScopeSeat, "sender": events.ScopeSender, "conversation": events.ScopeConversation,
 }
 
-// readMemory reads how a role's memory is divided, and whether it is shared on purpose.
-func readMemory(n strictyaml.Place) (_ events.ScopeMode, shared bool) {
+// readMemory reads how a role's memory is divided.
+func readMemory(n strictyaml.Place) events.ScopeMode {
 	fields, ok := n.FieldsOr(memoryFix, "scope")
 	if !ok {
-		return events.ScopeSeat, false
+		return events.ScopeDefault
 	}
 	scope, has := fields.Get("scope")
 	if !has {
-		return events.ScopeSeat, false
+		return events.ScopeDefault
 	}
 	text, ok := scope.Word("seat", "sender", "conversation")
 	mode, known := scopeModes[text]
 	if ok && !known {
 		scope.Refuse(strictyaml.Quote(text)+" is not a memory scope", "write sender or conversation to keep those apart, or seat for one shared memory")
 	}
-	return mode, known && mode == events.ScopeSeat
+	return mode
 }

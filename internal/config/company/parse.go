@@ -242,7 +242,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 		role.readLearning(learning)
 	}
 	if memory, has := fields.Get("memory"); has {
-		role.MemoryScope, role.SharesMemory = readMemory(memory)
+		role.MemoryScope = readMemory(memory)
 	}
 	readProgramOf(&role, fields)
 	role.readConcurrency(fields)

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/runners"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
@@ -61,7 +60,7 @@ func (r *Role) checkFolders(fields strictyaml.Map) {
 	}
 
 	memory, has := fields.Get("memory")
-	if !has || r.MemoryScope == events.ScopeSeat || len(r.program()) == 0 {
+	if !has || r.MemoryScope.Shares() || len(r.program()) == 0 {
 		return
 	}
 

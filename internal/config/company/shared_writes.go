@@ -64,7 +64,7 @@ func warnOfSharedWrites(root strictyaml.Place, c Company) {
 		}
 		if role.writesShared("skill") && c.Offers(role, "skill") {
 			n.Warn(reach+", and have it write skills, which it follows in every conversation",
-				"write memory: {scope: conversation} or {scope: sender}, or list its tools in seat_tools, without skill")
+				"remove memory: {scope: seat}, or list its tools in seat_tools, without skill")
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
@@ -29,6 +30,7 @@ func TestStrangersWhoCanWriteSharedRecordsAreWarnedOf(t *testing.T) {
 		estate + seatWith(shares):          "",
 		seatWith(model + chat + "web: {}"): "",
 		hook + seatWith(model+"memory: {scope: conversation}, budget: {turns: {day: 1}}"): "",
+		hook + seatWith(model+"budget: {turns: {day: 1}}"):                                "",
 		hook + seatWith(shares+", seat_tools: [recall]"):                                  "",
 	} {
 		checkWarning(t, doc, want)
@@ -59,8 +61,8 @@ func TestASeatIsWarnedOfOnceHoweverOftenItIsNamed(t *testing.T) {
 func TestMemoryIsSharedOnlyIfTheFileSaysSo(t *testing.T) {
 	for memory, want := range map[string]bool{"{scope: seat}": true, "{scope: sender}": false, "{}": false} {
 		c, err := company.Parse("", named(seatWith("memory: "+memory)))
-		if role, _ := c.Role("a"); err != nil || role.SharesMemory != want {
-			t.Errorf("%s: got %v, %v", memory, role.SharesMemory, err)
+		if role, _ := c.Role("a"); err != nil || (role.MemoryScope == events.ScopeSeat) != want {
+			t.Errorf("%s: got %v, %v", memory, role.MemoryScope, err)
 		}
 	}
 }

@@ -80,11 +80,11 @@ func TestChatKeepsStrangersFromSharedData(t *testing.T) {
 	for doc, want := range map[string]string{
 		estate + seatWith(chatStyle+chat+"web: {}"):                                        reads + memory,
 		estate + seatWith(chatStyle+chat+mailbox+`password: p, allow: ["*"]}`):             reads + memory,
-		estate + seatWith(chatStyle+"slack: {token: t, app_token: a, allow: [C0123]}"):     reads,
+		estate + seatWith(chatStyle+"slack: {token: t, app_token: a, allow: [C0123]}"):     reads + memory,
 		estate + hook + seatWith(chatStyle+"memory: {scope: conversation}"):                reads + memory,
 		estate + hook + seatWith(chatStyle+"memory: {scope: seat}"):                        reads,
 		estate + hook + seatWith(chatStyle+"seat_tools: [remember, add_task, write_page]"): "remember add_task write_page",
-		estate + seatWith(chatStyle+"escalate_to: ada}, {handle: ada, kind: human"):        reads,
+		estate + seatWith(chatStyle+"escalate_to: ada}, {handle: ada, kind: human"):        reads + memory,
 
 		estate + seatWith(chatStyle):        all,
 		estate + hook + seatWith(jsonStyle): all,
@@ -104,7 +104,7 @@ func TestEveryToolThatStrangersGetIsKnown(t *testing.T) {
 		all = append(all, level.Names(level.Tool, l)...)
 	}
 	slices.Sort(all)
-	doc := "estate: {}\nhooks: {h: {to: a, verify: github, secret: s}}\n" + seatWith(chatStyle+"}, {handle: b, runner: {echo: {}}")
+	doc := "estate: {}\nhooks: {h: {to: a, verify: github, secret: s}}\n" + seatWith(chatStyle+"memory: {scope: seat}}, {handle: b, runner: {echo: {}}")
 	const want = "ask charge confirm_call conversation get_file get_task list_paths list_tasks read_page recall search seat_status send submit verdict"
 	if got := offered(t, doc, strings.Join(all, " ")); got != want {
 		t.Errorf("got %s; list a tool that writes shared data in writesShared, and any other here", got)

@@ -57,17 +57,17 @@ func TestScheduleKeepsItsData(t *testing.T) {
 func TestExposedSeatsAreWarnedOf(t *testing.T) {
 	const hook, slack = "h: {to: support, verify: github, secret: s}", "slack: {token: t, signing_secret: s, allow: [C1]}"
 	for _, c := range []struct {
-		hook, role    string
-		scope, budget bool
+		hook, role string
+		budget     bool
 	}{
-		{"", "schedules: [{name: s, every: 1h}]", false, false},
-		{hook, "", true, true},
-		{"", slack + ", memory: {}", true, true},
-		{hook, "memory: {scope: seat}", false, true},
-		{hook, "budget: {turns: {day: 5}}", true, false},
+		{"", "schedules: [{name: s, every: 1h}]", false},
+		{hook, "", true},
+		{"", slack + ", memory: {}", true},
+		{hook, "memory: {scope: seat}", true},
+		{hook, "budget: {turns: {day: 5}}", false},
 	} {
 		got := company.Warnings("company.yaml", triggerDocument(c.hook, c.role)).Error()
-		if strings.Contains(got, "no memory.scope") != c.scope || strings.Contains(got, "no budget") != c.budget {
+		if strings.Contains(got, "memory") || strings.Contains(got, "no budget") != c.budget {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}

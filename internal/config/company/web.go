@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 	"github.com/seat-tenure/tenure/internal/lib/units"
@@ -49,9 +48,6 @@ func (r *Role) readWeb(role strictyaml.Map) {
 		return
 	}
 	r.Web = &WebChat{Limits: WebLimits{Visitor: 100, Address: 200, Day: 2000, Files: 500 << 20}}
-	if r.MemoryScope == events.ScopeSeat {
-		n.Refuse("needs a divided memory, or the seat may tell one visitor what another said", "write memory: {scope: sender} into the role")
-	}
 	if len(r.Budget) == 0 {
 		n.Refuse("needs a budget, or strangers decide what the seat costs", "write one such as budget: {turns: {day: 500}} into the role")
 	}

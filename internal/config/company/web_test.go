@@ -11,7 +11,7 @@ import (
 )
 
 func TestWebChat(t *testing.T) {
-	const guarded = "runner: {echo: {}}, memory: {scope: sender}, budget: {turns: {day: 9}}, web: "
+	const guarded = "runner: {echo: {}}, budget: {turns: {day: 9}}, web: "
 	doc := func(role string) []byte {
 		return []byte("company: {name: Acme}\nroles: [{handle: dev, " + role + "}]\n")
 	}
@@ -25,16 +25,15 @@ func TestWebChat(t *testing.T) {
 		guarded + "{secret: site, require_sign_in: true, limits: {day: 5, files: 0}}": company.WebChat{
 			Secret: "site", RequireSignIn: true, Limits: company.WebLimits{Visitor: 100, Address: 200, Day: 5},
 		},
-		guarded + "{origins: [shop.example]}":                        "with its scheme",
-		guarded + `{origins: ["https://*.shop.example"]}`:            "is not an origin",
-		guarded + `{origins: ["https://a;script-src"]}`:              "is not an origin",
-		guarded + "{origins: [https://shop.example/help]}":           "write https://shop.example",
-		guarded + "{require_sign_in: true}":                          "needs a secret",
-		guarded + "{limits: {visitor: 0}}":                           "is outside 1 to",
-		guarded + "{limits: {files: 10}}":                            "such as 500MiB",
-		"runner: {echo: {}}, budget: {turns: {day: 9}}, web: {}":     "scope: sender",
-		"runner: {echo: {}}, memory: {scope: conversation}, web: {}": "needs a budget",
-		"kind: human, web: {}":                                       "only an agent",
+		guarded + "{origins: [shop.example]}":              "with its scheme",
+		guarded + `{origins: ["https://*.shop.example"]}`:  "is not an origin",
+		guarded + `{origins: ["https://a;script-src"]}`:    "is not an origin",
+		guarded + "{origins: [https://shop.example/help]}": "write https://shop.example",
+		guarded + "{require_sign_in: true}":                "needs a secret",
+		guarded + "{limits: {visitor: 0}}":                 "is outside 1 to",
+		guarded + "{limits: {files: 10}}":                  "such as 500MiB",
+		"runner: {echo: {}}, web: {}":                      "needs a budget",
+		"kind: human, web: {}":                             "only an agent",
 	} {
 		c, err := company.Parse("company.yaml", doc(role))
 		switch want := want.(type) {

@@ -35,7 +35,7 @@ func seatKeys() keys {
 		}, "by").doc("who [reflects](memory.md#reflection) on the seat's turns")},
 		{"memory", object(keys{
 			{"scope", enum("seat", "sender", "conversation").
-				doc("which turns [share memories](memory.md#scopes): all of them (`seat`), or only those of one `sender` or one `conversation`. Without this key, a turn on a colleague's mail uses the scope of the turn that sent it, and all other turns share one memory")},
+				doc("which turns [share memories](memory.md#scopes): all of them (`seat`), or only those of one `sender` or one `conversation`. Without this key, each customer has a scope, and only the company's own work shares a memory")},
 		}).doc("settings of the seat's memory")},
 		{"secrets", mapOf(secret).unset("`{}`").
 			doc("up to 64 [secrets](../howto/agent-tools.md#secrets) that the seat may use. It maps the name that you write in `${secret:NAME}` to the secret's name on the nodes. A name is 1 to 63 letters, digits, `.`, `_` and `-`")},
@@ -218,7 +218,7 @@ func channelKeys() keys {
 				{"files", size.byDefault("500MiB").doc("files from all visitors together; `0` allows none. One IP address may send at most 200 MiB")},
 			}).doc("how much the chat accepts in a day")},
 		}).
-			doc("the seat's [web chat](../howto/web-chat.md). The role needs a `budget`, and the `memory.scope` `sender` or `conversation`")},
+			doc("the seat's [web chat](../howto/web-chat.md). The role needs a `budget`")},
 		{"slack", object(keys{
 			{"token", secret.doc("the name of the secret with the bot token")},
 			{"signing_secret", secret.unset("required without `app_token`").doc("the name of the secret with the app's signing secret, for events by HTTP")},

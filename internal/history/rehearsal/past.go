@@ -121,7 +121,7 @@ func (b *rebuilder) scene(ctx context.Context, r record, pauses int) (_ scene, s
 	if strings.HasPrefix(episode.ReplyTo, company.ViaSlack+":") {
 		b.doubts.note("the model does not get the Slack thread, which is not kept")
 	}
-	if b.seat.Role.MemoryScope != b.inForce.MemoryScope || b.seat.Role.SharesMemory != b.inForce.SharesMemory {
+	if b.seat.Role.MemoryScope != b.inForce.MemoryScope {
 		b.doubts.note("the draft divides the memory differently, and the turn keeps the scope that it had")
 	}
 	sc := scene{turn: t, memory: memory.NewScratch(b.seat.Role, b.seat.Place), documents: b.documents(r), files: b.file}

@@ -53,6 +53,7 @@ func (s *seat) scoped(c job.Customer, conversation string) job.Customer {
 // addressee returns whom a reply in j reaches. The reply also answers mail that the seat has not read yet, as when it is paused.
 func (s *seat) addressee(ctx context.Context, j job.Record, unread *job.Customer) (job.Customer, error) {
 	c, err := s.customerIn(ctx, j)
+	c = s.scoped(c, j.Conversation)
 	if unread == nil || unread.Baggage.ReplyTo == "" {
 		return c, err
 	}

@@ -43,7 +43,7 @@ func TestErasureKeepsTheMarkOfASharedJobsCall(t *testing.T) {
 			withRig(t, 15*time.Second, func(r *rig) {
 				s := &shop{hangs: map[bool]string{true: "the poster"}[c.hangs]}
 				s.open(r)
-				doc := strings.Replace(rigCompany, "    approve: [send]\n", "    approve: [shop__refund]\n%s", 1)
+				doc := strings.Replace(sharedCompany, "    approve: [send]\n", "    approve: [shop__refund]\n%s", 1)
 				r.apply(fmt.Sprintf(doc, ""))
 				r.onTurn(func(ctx context.Context, req runner.Request, _ runner.Calls) error {
 					if c.slow && req.Resume != nil {

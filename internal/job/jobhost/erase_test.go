@@ -99,7 +99,7 @@ func TestErasureRepeatsNoCallOfASharedTurn(t *testing.T) {
 		"the node dies during his own call": {first: "zelda", second: "boris", hangs: "boris", crash: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withRig(t, 15*time.Second, func(r *rig) {
+			withSharedRig(t, func(r *rig) {
 				s := &shop{hangs: c.hangs}
 				s.open(r)
 				goOn := make(chan struct{})
@@ -154,7 +154,7 @@ func TestHisHistoryKeepsTheCallsOfAStoppedSharedTurn(t *testing.T) {
 	withRig(t, 15*time.Second, func(r *rig) {
 		s := new(shop)
 		s.open(r)
-		r.apply(strings.Replace(rigCompany, "approve: [send]", "approve: []", 1))
+		r.apply(strings.Replace(sharedCompany, "approve: [send]", "approve: []", 1))
 		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 			if len(req.Events) == 2 {
 				_ = makeCall(ctx, calls, callPay)
@@ -197,7 +197,7 @@ func TestHisHistoryKeepsTheCallsOfAStoppedSharedTurn(t *testing.T) {
 func TestErasureFailsASharedTurnOfAnAgentThatActs(t *testing.T) {
 	for _, lanes := range []string{"1", "4"} {
 		withRig(t, 15*time.Second, func(r *rig) {
-			r.apply(strings.Replace(rigCompany, "{exec: [scripted]}", "{exec: [scripted], acts_outside: true}\n    concurrency: "+lanes, 1))
+			r.apply(strings.Replace(sharedCompany, "{exec: [scripted]}", "{exec: [scripted], acts_outside: true}\n    concurrency: "+lanes, 1))
 			r.onTurn(func(ctx context.Context, _ runner.Request, _ runner.Calls) error { <-ctx.Done(); return ctx.Err() })
 			hers, his := r.writeAs("zelda", "c"), r.writeAs("boris", "c")
 			r.takeOver()
@@ -240,7 +240,7 @@ func TestErasureEndsASharedJob(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withRig(t, 15*time.Second, func(r *rig) {
+			withSharedRig(t, func(r *rig) {
 				begin(r)
 				r.Advance(r.TTL)
 				open := slices.DeleteFunc(r.jobs(), func(j job.Record) bool { return !job.Open(j) })
@@ -264,7 +264,8 @@ func TestErasureEndsASharedJob(t *testing.T) {
 
 // The versions of the job from before she joined it do not name her.
 func TestErasureRevivesNoJobOfASeatWithoutAHolder(t *testing.T) {
-	onOneNode(t, func(r *rig) {
+	withSharedRig(t, func(r *rig) {
+		r.takeOver()
 		r.model.Store(true)
 		r.completion(r.writeAs("boris", "c", callPay))
 		r.completion(r.writeAs("zelda", "c", callPay))
@@ -301,7 +302,7 @@ func TestErasureAnswersTheOtherQuestionOfASharedJob(t *testing.T) {
 	for _, order := range [][]string{{"zelda", "boris"}, {"boris", "zelda"}} {
 		withRig(t, 15*time.Second, func(r *rig) {
 			const back = "  - {handle: back, runner: {exec: [scripted]}, supervisor: ada, approve: [send]%s}\n"
-			front := strings.Replace(rigCompany, "    approve: [send]\n", "", 1)
+			front := strings.Replace(sharedCompany, "    approve: [send]\n", "", 1)
 			r.apply(front + fmt.Sprintf(back, ", placement: {node: nowhere}"))
 			r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 				if req.Seat == "back" {

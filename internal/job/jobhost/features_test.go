@@ -89,7 +89,8 @@ func TestSeatThatLacksAToolSpendsNoApproval(t *testing.T) {
 }
 
 func TestResumeRecallsByTheOriginalMail(t *testing.T) {
-	onOneNode(t, func(r *rig) {
+	withSharedRig(t, func(r *rig) {
+		r.takeOver()
 		var opening string
 		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
 			if req.Resume != nil {

@@ -119,6 +119,10 @@ func (d *dueJob) ID() string { return d.j.ID() }
 
 func (d *dueJob) Trigger() (events.Mail, bool) {
 	j := d.j
+	if d.Worker.Scope != nil { // the work may have begun in a memory that was not divided yet
+		j.Baggage.Scope = d.Worker.Scope(job.Cause(j))
+	}
+
 	return events.Mail{
 		Handle: j.Handle, Mailbox: events.Control, ID: job.FinishedID(j.ID()), Type: events.JobFinished, Time: j.Since,
 		Conversation: j.Conversation, Sender: j.Sender, SenderName: j.SenderName, Questions: j.Questions, Baggage: j.Baggage,

@@ -146,7 +146,8 @@ func TestResumeJoinsAnotherJob(t *testing.T) {
 }
 
 func TestAgentWithdrawsItsRequest(t *testing.T) {
-	onOneNode(t, func(r *rig) {
+	withSharedRig(t, func(r *rig) {
+		r.takeOver()
 		id, foreign := r.suspend("q", callPay), r.request(events.Mail{ID: "other", Conversation: "d"}, callPay)
 		withdraw := func(mail, id string) string {
 			r.request(events.Mail{ID: mail, Conversation: "c"}, fmt.Sprintf(`withdraw {"job":%q,"why":"she keeps it"}`, id))

@@ -50,7 +50,7 @@ func TestWhoSeesAndWithdrawsAJob(t *testing.T) {
 		"without rules":          {"", userKim, userLee, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withUsers(t, rigCompany+c.rules, func(r *rig) {
+			withUsers(t, sharedCompany+c.rules, func(r *rig) {
 				id := r.request(mailFor(c.owner, "1"), callPay)
 				r.request(mailFor(c.other, "2"), fmt.Sprintf(`withdraw {"job":%q}`, id))
 				if told, withdrawn := len(r.lastTurn().OpenJobs) > 0, !job.Open(r.job(id)); told != c.reaches || withdrawn != c.reaches {
@@ -63,7 +63,7 @@ func TestWhoSeesAndWithdrawsAJob(t *testing.T) {
 
 // With a job of her own, she is offered the tool.
 func TestAUserCannotWithdrawTheJobBesideHerOwn(t *testing.T) {
-	withUsers(t, rigCompany+anyRule, func(r *rig) {
+	withUsers(t, sharedCompany+anyRule, func(r *rig) {
 		kims, lees := r.request(mailFor(userKim, "1"), callPay), r.request(mailFor(userLee, "2"), callPay)
 		r.request(mailFor(userLee, "3"), fmt.Sprintf(`withdraw {"job":%q}`, kims))
 		if reply := string(r.completion("3").Reply); !strings.Contains(reply, "not a job of this conversation") || !job.Open(r.job(kims)) {
@@ -86,7 +86,7 @@ func TestAColleaguesMailAnswersNoQuestionOfAUser(t *testing.T) {
 		"without rules":      {"", userKim, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withUsers(t, rigCompany+c.rules, func(r *rig) {
+			withUsers(t, sharedCompany+c.rules, func(r *rig) {
 				id := r.request(mailFor(c.owner, "1"), callAsk)
 				r.say("2", "ada", "Monday")
 				r.completion("2")
@@ -110,7 +110,7 @@ func TestWhoJoinsAJob(t *testing.T) {
 		"without rules":      {"", userKim, userLee, events.Requester{Channel: "api"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withUsers(t, rigCompany+c.rules, func(r *rig) {
+			withUsers(t, sharedCompany+c.rules, func(r *rig) {
 				r.model.Store(true)
 				first, second := r.request(mailFor(c.first, "1"), callPay), r.request(mailFor(c.second, "2"), callPay)
 				if got := r.job(first).Baggage.Requester; second == "" || (first == second) != c.joins || got != c.left {

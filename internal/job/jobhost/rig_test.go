@@ -47,6 +47,9 @@ roles:
     sandbox: {command: [work], provider: [fake], keep: 5m, timeout: 20m, lost_after: 10m}
 `
 
+// sharedCompany lets the mail of several senders share a turn or a job.
+const sharedCompany = rigCompany + "    memory: {scope: seat}\n"
+
 // Calls for the agent of a rig. It makes the first in the turn on its mail, and one more after each resume.
 const (
 	callSandbox = `run_sandbox {"brief":"build"}`
@@ -85,6 +88,15 @@ func withRig(t *testing.T, ttl time.Duration, test func(*rig)) {
 				}
 			}
 		}()
+		test(r)
+	})
+}
+
+// withSharedRig is withRig for sharedCompany.
+func withSharedRig(t *testing.T, test func(*rig)) {
+	t.Helper()
+	withRig(t, 15*time.Second, func(r *rig) {
+		r.apply(sharedCompany)
 		test(r)
 	})
 }

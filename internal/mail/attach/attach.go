@@ -39,8 +39,8 @@ const (
 // Store keeps the files of a fleet's mail. A nil Store leaves every file out.
 type Store struct {
 	Blobs *blob.Store
-	// Mode returns how a seat's memory is divided into scopes.
-	Mode func(handle string) events.ScopeMode
+	// Scope returns the memory scope of the work on a mail.
+	Scope func(events.Mail) string
 	// Screen, if not nil, returns what may be stored of a file.
 	Screen func(context.Context, []byte) ([]byte, error)
 	// Allowance, if not nil, decides whether the party of a mail may store another file.
@@ -74,7 +74,7 @@ func (s *Store) Add(ctx context.Context, mail *events.Mail, name, mediaType stri
 	}
 	a := events.Attachment{
 		Name: CleanName(name), Type: typeOf(mediaType, name, data), Bytes: int64(len(data)), Mail: mail.ID, Digest: blob.Digest(data),
-		Scope: cmp.Or(mail.Baggage.Scope, s.Mode(mail.Handle).Scope(mail.Sender, mail.Conversation, mail.ID)),
+		Scope: s.Scope(*mail),
 
 		Charset: charsetOf(mediaType, data),
 	}

@@ -29,7 +29,7 @@ func newStore(t *testing.T) *attach.Store {
 	t.Cleanup(func() { _ = m.Close() })
 	return &attach.Store{
 		Blobs: &blob.Store{Broker: m},
-		Mode:  func(string) events.ScopeMode { return events.ScopeSender },
+		Scope: func(m events.Mail) string { return events.ScopeSender.Of(m, nil) },
 	}
 }
 

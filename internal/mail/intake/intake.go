@@ -203,7 +203,7 @@ func Validate(m events.Mail) error {
 		return err
 	}
 	if m.Conversation != "" {
-		if err := Line("conversation", m.Conversation, events.MaxMailText); err != nil {
+		if err := Key("conversation", m.Conversation, events.MaxMailText); err != nil {
 			return err
 		}
 	}

@@ -26,10 +26,14 @@ func errOtherSeat(who identity.Principal) error {
 }
 
 // Own returns the mail as it is stored: a send token's id, conversation and sender lie in its namespace. Mail without a
-// sender gets none, or all users of one token would share what a seat remembers by sender. Applying Own twice changes
+// sender gets none, or all users of one token would share a memory. Without a conversation too, it shares none. Applying Own twice changes
 // nothing. Call it before the id is used for anything else, such as attachments.
 func Own(who identity.Principal, m events.Mail) events.Mail {
 	m.ID, m.Conversation, m.Sender = who.Qualify(m.ID), who.Qualify(m.Conversation), who.Qualify(m.Sender)
+	if who.Role == identity.Send && m.Sender+m.Conversation == "" {
+		m.Baggage.Scope = events.MailScope(m.ID)
+	}
+
 	return m
 }
 

@@ -126,7 +126,7 @@ func TestSearchFindsAllOfHersAndNothingElse(t *testing.T) {
 		for i := range 12 {
 			who := fmt.Sprint("chat:customer", i%3)
 			conversation, chain := fmt.Sprint(who, "/", rng.IntN(2)), fmt.Sprint("chain", i)
-			scope := mode.Scope(who, conversation, "")
+			scope := mode.Of(events.Mail{Sender: who, Conversation: conversation}, nil)
 			s.turn(who, "support", fmt.Sprint("m", i), who, conversation, scope, chain)
 			for hop := range rng.IntN(3) {
 				s.turn(who, fmt.Sprint("colleague", hop), fmt.Sprint("m", i), "support", "", []string{"", scope}[rng.IntN(2)], chain)
