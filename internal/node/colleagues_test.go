@@ -103,7 +103,7 @@ func TestErasureFindsWhatAColleagueKeptInHerScope(t *testing.T) {
 	}
 }
 
-func TestEveryAgentIsToldItsColleaguesAndForgetsAScope(t *testing.T) {
+func TestEveryAgentIsToldItsColleaguesAndKeepsNoChats(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const doc = `company: {name: Acme}
@@ -115,23 +115,14 @@ roles:
 `
 		a := boot(t, newFleet(t), "a", []byte(doc), func(g *node.Given) { g.Runner = nil })
 		c, _ := company.Parse("", []byte(doc))
-		scoped := runner.Request{Baggage: events.Baggage{Scope: "sender:kim"}}
 		for _, role := range c.Roles[1:] {
 			made := a.Runner(role)
 			_, told := made.Traits().Instructions(runner.Request{})
 			if !strings.Contains(told, `"company":"Acme"`) || !strings.Contains(told, `{"handle":"ada","title":"Owner","human":true}`) {
 				t.Errorf("%s is told: %s", role.Handle, told)
 			}
-			scoped.Seat = role.Handle
-			switch r := made.(type) {
-			case program.CLI:
-				if r.Scope(scoped) == "" || !slices.Contains(r.ScopedKind.Program, "--ephemeral") || slices.Contains(r.Kind.Program, "--ephemeral") {
-					t.Errorf("it runs %q, and in a scope %q", r.Kind.Program, r.ScopedKind.Program)
-				}
-			case program.ACP:
-				if r.Scope(scoped) == "" {
-					t.Error("an ACP agent does not learn of the scope")
-				}
+			if r, is := made.(program.CLI); is && !slices.Contains(r.Kind.Program, "--ephemeral") {
+				t.Errorf("it runs %q", r.Kind.Program)
 			}
 		}
 	})

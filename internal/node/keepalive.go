@@ -21,7 +21,6 @@ func (r runners) keptIfAsked(role company.Role, exec program.Exec) runner.Runner
 			now, _ := c.Role(role.Handle)
 			return reflect.DeepEqual(now, role)
 		}),
-		Scope: r.scopeOf,
 	}
 }
 

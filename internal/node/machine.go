@@ -95,11 +95,11 @@ func (m *machine) openDir(ctx context.Context) error {
 	return err
 }
 
-// removeOld removes what the MCP servers of a dead node left. The embedded broker measures the free disk only once,
+// removeOld removes what the programs of a dead node left. The embedded broker measures the free disk only once,
 // when it starts, and refuses all writes with too little: it waits a while for the removal.
 func (m *machine) removeOld(ctx context.Context) {
 	old := &removal{}
-	old.start(emptyServersFolders(filepath.Join(m.Config.DataDir, seatsDir)))
+	old.start(moveLeftovers(filepath.Join(m.Config.DataDir, seatsDir)))
 	m.closers = append(m.closers, func() { old.wait(context.WithoutCancel(ctx), removeAtEnd) })
 	if m.Config.Stream.Type == nodeconfig.StreamEmbedded {
 		old.wait(ctx, removeAtStart)

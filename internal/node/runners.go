@@ -1,18 +1,14 @@
 package node
 
 import (
-	"crypto/rand"
-
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/runner/model"
 	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/agent/runner/service"
-	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
-	"github.com/seat-tenure/tenure/internal/memory"
 	"github.com/seat-tenure/tenure/internal/node/transcript"
 )
 
@@ -21,7 +17,6 @@ type runners struct {
 	n           *Node
 	transcripts *transcript.Transcripts
 	providers   *provider.Pool
-	memories    *memory.Memories
 	services    *service.Pool
 	programs    *program.Programs
 }
@@ -58,9 +53,7 @@ func (r runners) program(role company.Role) program.Exec {
 	exec := program.Exec{
 		Env: r.n.env(role), Dir: role.Dir, Folder: folderOf(r.n.SeatsDir, role.Handle), Limits: subprocess.Limits(role.Limits),
 		Log: r.n.Log, Mark: r.n.mark(), Transcript: r.transcripts, Sessions: role.Runner.SessionSize > 0,
-	}
-	if role.Confine {
-		exec.Hidden = r.n.hidden()
+		Isolation: r.n.isolation().Role(role),
 	}
 	if role.Network != nil {
 		exec.Network = &program.Egress{Hosts: role.Network.Hosts, Fence: func(seat string, epoch uint64) error { return r.n.host.Fence(seat, epoch) }}
@@ -84,12 +77,7 @@ func (r runners) cliRunner(role company.Role) runner.Runner {
 	}
 	task += aboutDocuments(role) + whereItWorks(r.n.company(), role)
 	exec.Program, exec.Timeout = kind.Program[:1], agent.Timeout
-	// Agents keep sessions by folder, so turns that share one at once must not continue the newest.
-	forgets := !role.MemoryScope.Shares() || role.MaxTurns() > 1 && role.Dir != ""
-	return program.CLI{
-		Exec: exec, Kind: kind.ForSeat(agent.Args, forgets), Task: task, Gateway: r.n.Gateway,
-		Scope: r.scopeOf, ScopedKind: kind.ForSeat(agent.Args, true),
-	}
+	return program.CLI{Exec: exec, Kind: kind.ForSeat(agent.Args), Task: task, Gateway: r.n.Gateway}
 }
 
 func (r runners) acpRunner(role company.Role) runner.Runner {
@@ -98,7 +86,7 @@ func (r runners) acpRunner(role company.Role) runner.Runner {
 	exec.Program, exec.Timeout = agent.Command, agent.Timeout
 	return program.ACP{
 		Exec: exec, Task: agent.Prompt + howTurnsWork + whoseToolsOverACP + aboutDocuments(role) + whereItWorks(r.n.company(), role), Permit: role.Runner.Permit(),
-		Gateway: r.n.Gateway, Forgets: !role.MemoryScope.Shares(), Scope: r.scopeOf,
+		Gateway: r.n.Gateway,
 	}
 }
 
@@ -128,9 +116,4 @@ func modelOf(c company.Company, role company.Role, providers *provider.Pool) mod
 		made.Task = m.Prompt + howTurnsWork + aboutDocuments(role) + whereItWorks(c, role)
 	}
 	return made
-}
-
-// scopeOf names the memory scope of a turn or reflection that is under way; "" if it has none.
-func (r runners) scopeOf(req runner.Request) string {
-	return r.memories.ScopeName(tool.Run{ID: rand.Text(), Seat: req.Seat, WorkKey: req.WorkKey, Baggage: req.Baggage})
 }

@@ -45,22 +45,13 @@ func userOf(role company.Role) (*subprocess.User, error) {
 	return subprocess.FindUser(role.User)
 }
 
-// hidden is what a confined program does not see.
-func (n *Node) hidden() []string { return isolation.Hidden(n.Config) }
-
-// frozen are the folders in which hidden files stay hidden when they are replaced.
-func (n *Node) frozen() []string {
-	c, _ := n.roster.Current()
-	return isolation.Frozen(n.hidden(), c)
-}
-
-// readOnly is what a confined program cannot change, even in its role's dir.
-func (n *Node) readOnly() []string {
-	var file string
+// isolation returns what decides what programs see.
+func (n *Node) isolation() isolation.Node {
+	node := isolation.Node{Config: n.Config, Company: n.company}
 	if n.Company != nil {
-		file = n.Company.Name
+		node.CompanyFile = n.Company.Name
 	}
-	return isolation.ReadOnly(n.Config, file)
+	return node
 }
 
 // warnOfRisks logs how agents could get around their limits here. If warned, the user has been told already of what
@@ -91,11 +82,7 @@ func (n *Node) env(role company.Role) func(context.Context) (program.Env, error)
 		for name, value := range env {
 			vars = append(vars, name+"="+value)
 		}
-		full := program.Env{Vars: vars, Hide: hide, User: user}
-		if role.Confine {
-			full.ReadOnly, full.Frozen = n.readOnly(), n.frozen()
-		}
-		return full, err
+		return program.Env{Vars: vars, Hide: hide, User: user}, err
 	}
 }
 

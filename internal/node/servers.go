@@ -25,12 +25,13 @@ func (n *Node) serversStartTime(handle string) (longest time.Duration) {
 	return longest
 }
 
-// emptyServersFolders moves the temporary files that a dead node's servers left, and returns the folders that are to be
-// removed. None of these servers may run any more.
-func emptyServersFolders(seats string) (old []string) {
+// moveLeftovers moves the temporary files that a dead node's programs and servers left, and returns the folders that are to
+// be removed. None of these may run any more.
+func moveLeftovers(seats string) (old []string) {
 	left, _ := os.ReadDir(seats) // there is none before the first program
 	for _, seat := range left {
-		old = append(old, isolation.EmptyServerFolders(folderOf(seats, seat.Name()))...)
+		folder := folderOf(seats, seat.Name())
+		old = slices.Concat(old, isolation.EmptyServerFolders(folder), folder.MoveRuns())
 	}
 	return old
 }
@@ -67,11 +68,14 @@ func (n *Node) checkServer(ctx context.Context, role company.Role, s company.Too
 	}
 
 	program := subprocess.Program{Command: s.Command, User: user, Limits: subprocess.Limits(role.Limits)}
-	if role.Confine {
+	isolated, err := n.isolation().Role(role).Isolates(s.Command, user)
+	if isolated {
 		program.Confined = &subprocess.Confinement{}
 	}
-
-	if err := program.Check(); err != nil {
+	if err == nil {
+		err = program.Check()
+	}
+	if err != nil {
 		return fmt.Errorf("%s: %w", s.Command[0], err)
 	}
 
@@ -91,22 +95,9 @@ func (a agents) servers(ctx context.Context, handle string) ([]toolserver.Spec, 
 	}
 	specs := make([]toolserver.Spec, len(role.Servers))
 	for i, s := range role.Servers {
-		place, err := isolation.PlaceServer(folderOf(a.n.SeatsDir, handle), role, s, user)
+		spec, at, err := a.placeServer(role, s, user)
 		if err != nil {
 			return nil, err
-		}
-		var confined *subprocess.Confinement
-		if role.Confine && s.URL == "" {
-			confined = &subprocess.Confinement{Hidden: a.n.hidden(), Frozen: a.n.frozen(), Own: place.Home.All}
-		}
-		at := strings.NewReplacer(company.SeatDir, place.SeatDir)
-		spec := toolserver.Spec{
-			Name: s.Name, Dir: place.Home.Work, Env: place.Home.Env, User: place.User, URL: s.URL, Here: s.Here, Reads: s.Reads,
-			Timeout: s.Timeout, Result: int(s.Result), Calls: s.CallsAtOnce(role), Limits: subprocess.Limits(role.Limits), Confined: confined,
-			StartTimeout: s.StartTimeout, Tools: s.Tools, PassRequester: s.PassRequester, Operations: s.Operations,
-		}
-		for _, arg := range s.Command {
-			spec.Command = append(spec.Command, at.Replace(arg))
 		}
 		env, hide, err := a.n.withSecrets(ctx, role, s.Env)
 		if err == nil && s.URL != "" {
@@ -130,4 +121,38 @@ func (a agents) servers(ctx context.Context, handle string) ([]toolserver.Spec, 
 		specs[i] = spec
 	}
 	return specs, nil
+}
+
+// placeServer makes the folders of one of a role's servers. It returns the server without its secrets, and what fills in
+// company.SeatDir.
+func (a agents) placeServer(role company.Role, s company.ToolServer, user *subprocess.User) (spec toolserver.Spec, at *strings.Replacer, err error) {
+	seat, isolated := a.n.isolation().Role(role), false
+	if s.URL == "" {
+		if isolated, err = seat.Isolates(s.Command, user); err != nil {
+			return spec, nil, fmt.Errorf("the server %s: %w", s.Name, err)
+		}
+	}
+
+	place, err := isolation.PlaceServer(folderOf(a.n.SeatsDir, role.Handle), role, s, user, isolated)
+	if err != nil {
+		return spec, nil, err
+	}
+
+	at = strings.NewReplacer(company.SeatDir, place.SeatDir)
+	spec = toolserver.Spec{
+		Name: s.Name, Dir: place.Home.Work, Env: place.Home.Env(), User: place.User, URL: s.URL, Here: s.Here, Reads: s.Reads,
+		Timeout: s.Timeout, Result: int(s.Result), Calls: s.CallsAtOnce(role), Limits: subprocess.Limits(role.Limits),
+		StartTimeout: s.StartTimeout, Tools: s.Tools, PassRequester: s.PassRequester, Operations: s.Operations,
+	}
+	for _, arg := range s.Command {
+		spec.Command = append(spec.Command, at.Replace(arg))
+	}
+	if isolated {
+		spec.Env = append(isolation.ServerVariables(), spec.Env...)
+		spec.Own = place.Own
+		program := isolation.Program{Command: spec.Command, Own: place.Own}
+		spec.Confine = func() *subprocess.Confinement { return seat.Confine(program) }
+	}
+
+	return spec, at, nil
 }

@@ -49,7 +49,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	n.exposed = exposed{posture, backups, estate}
 	draftRunner := n.Runner
 	if n.Runner == nil {
-		builtIn := runners{n, transcripts, providers, memories, services, programs}
+		builtIn := runners{n, transcripts, providers, services, programs}
 		n.Runner = builtIn.of
 		draftRunner = builtIn.ofDraft
 	}

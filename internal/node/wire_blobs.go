@@ -6,7 +6,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/channel/notify"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
@@ -24,9 +23,6 @@ func (n *Node) blobs() *blob.Store {
 func (n *Node) wireAttachments(memories *memory.Memories, allowances allowances, notices *notify.Service) (*attach.Store, module) {
 	files := &attach.Store{
 		Blobs: n.blobs(), Allowance: allowances.check, Screen: notices.Screen, Scope: memories.ScopeOf,
-	}
-	if n.SeatsDir != "" {
-		program.RemovePlacedFiles(n.SeatsDir)
 	}
 	memories.ForgotTurn = append(memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
 		_ = files.Remove(ctx, e.Handle, e.EventIDs...) // else they expire

@@ -140,7 +140,7 @@ type jobAccess struct {
 // Tail implements graph.Jobs.
 func (a jobAccess) Tail(ctx context.Context, j job.Record) (string, error) {
 	ref := coding.Ref(j, j.Sandbox)
-	if ref.Node == "" && sandbox.Check(ctx, ref.Spec, a.n.secret) != nil {
+	if ref.Node == "" && sandbox.Check(ctx, ref.Spec, a.n.secret, a.n.isolation().Sandbox(ref.Seat, ref.Spec)) != nil {
 		ref.Node = j.Owner.NodeID() // a node that only serves the API need not have the provider
 	}
 	status, err := a.sandboxes.Poll(ctx, ref, sandbox.LostAfter(ref.Spec, a.n.Store.LeaseTTL()))

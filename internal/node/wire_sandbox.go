@@ -10,7 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
-	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/duty"
@@ -32,7 +31,7 @@ const (
 // wireSandboxes runs the sandboxes of jobs, and the duty that polls them.
 func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fleet, *sandbox.Router, module) {
 	reader := jobstore.Reader{Store: n.Store}
-	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Strict: isolation.Strict, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
+	cfg := sandbox.LocalConfig{Secrets: n.secret, Isolation: n.isolation().Sandbox, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
 	cfg.Counted = chargeLaunch(reader, meter.LaunchCorrected)
 	cfg.Erased = func(ctx context.Context, seat string) (uint64, error) { return n.eraser.LastOn(ctx, seat) } // it is made later
 
@@ -127,14 +126,14 @@ func (n *Node) checkSandbox(ctx context.Context, role company.Role) error {
 	if role.Sandbox == nil || role.Sandbox.Placement != nil {
 		return nil
 	}
-	return n.canHostSandbox(ctx, *role.Sandbox)
+	return n.canHostSandbox(ctx, role.Handle, *role.Sandbox)
 }
 
-func (n *Node) canHostSandbox(ctx context.Context, spec events.SandboxSpec) error {
+func (n *Node) canHostSandbox(ctx context.Context, handle string, spec events.SandboxSpec) error {
 	if n.Sandboxes != nil || n.SandboxMachine != nil {
 		return nil
 	}
-	return sandbox.Check(ctx, spec, n.secret)
+	return sandbox.Check(ctx, spec, n.secret, n.isolation().Sandbox(handle, spec))
 }
 
 // canRunSandbox returns an error if no node would poll a new sandbox.

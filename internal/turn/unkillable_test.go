@@ -138,7 +138,7 @@ func TestH6UnkillableKeptProgram(t *testing.T) {
 	u := &unkillable{t: t}
 	k := program.KeptExec{
 		Exec: u.exec(started, "exec sleep 1000"), KeepAlive: time.Hour, Programs: &program.Programs{},
-		Current: func() bool { return true }, Scope: func(runner.Request) string { return "" },
+		Current: func() bool { return true },
 	}
 	s := twinMail(t).boot("dev", &agent{})
 	s.started = started

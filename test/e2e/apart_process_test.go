@@ -94,7 +94,7 @@ roles:
 	p.awaitAPI(startLimit)
 	const own = "own-home own-tmp own-work own-stderr"
 	want := map[string]string{"writer": "54321 54321 54321 got " + own}
-	if err := subprocess.CanConfine(); err != nil {
+	if err := subprocess.CanUseBubblewrap(); err != nil {
 		t.Logf("not confined: %v", err)
 	} else {
 		// In the folders it finds its own alone, and its parent is not the keeper.

@@ -48,7 +48,7 @@ func TestProgramsGetAttachments(t *testing.T) {
 	script, _ := json.Marshal(strings.ReplaceAll(fileReader, "DATA", data))
 	runners := map[string]string{"once": "exec: [sh, -c, %s]", "kept": "keep_alive: 5m, exec: [sh, -c, %s, kept]", "shared": "multiplex: true, keep_alive: 5m, exec: [sh, -c, %s, kept]"}
 	isolations := map[string]string{"free": ""}
-	if subprocess.CanConfine() == nil {
+	if subprocess.CanUseBubblewrap() == nil {
 		isolations["confined"] = "confine: bwrap, "
 	}
 	if subprocess.CanSwitch() == nil {

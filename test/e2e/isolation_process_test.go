@@ -51,7 +51,7 @@ done
 // cannot change the company. The node logs what remains.
 func TestIsolationHoldsInAFleetFromInit(t *testing.T) {
 	t.Parallel()
-	if err := subprocess.CanConfine(); err != nil {
+	if err := subprocess.CanUseBubblewrap(); err != nil {
 		t.Skip(err)
 	}
 	top := isolationtest.Dir(t)

@@ -163,7 +163,7 @@ func TestRealAgentsDropARejectedSession(t *testing.T) {
 
 // TestRealAgentsConfinedSeeOneSession: with confine, an agent cannot read the folders of other conversations.
 func TestRealAgentsConfinedSeeOneSession(t *testing.T) {
-	if err := subprocess.CanConfine(); err != nil {
+	if err := subprocess.CanUseBubblewrap(); err != nil {
 		t.Skip(err)
 	}
 	t.Run("claude-code", func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/lib/display"
 	"github.com/seat-tenure/tenure/internal/lib/exitcode"
@@ -48,7 +49,7 @@ func configCheckCommand() *cobra.Command {
 		Long: "Reads the configuration as a node would, and starts nothing. It lists all problems at\n" +
 			"once: where each is, what is wrong, and what to write instead. It also reads the files\n" +
 			"of tokens and certificates. The last lines say what seats can have on this machine: a\n" +
-			"user of their own, limits, confinement.\n\n" +
+			"user of their own, limits, isolation.\n\n" +
 			"It warns if the company file names secrets that this node does not have. It reads no\n" +
 			"secret, and does not run secrets.command. It also warns of a certificate that expires\n" +
 			"within 30 days.",
@@ -125,13 +126,21 @@ func abilities() string {
 	if err := subprocess.CanLimit(); err != nil {
 		limits = "memory alone, for each process by itself: " + err.Error()
 	}
-	confined := "yes"
-	if err := subprocess.CanConfine(); err != nil {
-		confined = "no, " + err.Error()
-	} else if err := subprocess.CanIsolateNetwork(); err != nil {
-		confined = "yes, but " + err.Error()
+	return "seats can have another user here: " + user + "\nseats can have limits here: " + limits + "\nprograms are isolated here: " + isolationHere() + "\n"
+}
+
+func isolationHere() string {
+	if err := subprocess.CanConfine(nil); err != nil {
+		return "no, " + err.Error() + "; for a seat with a program, " + isolation.WaysOut
 	}
-	return "seats can have another user here: " + user + "\nseats can have limits here: " + limits + "\nseats can be confined here: " + confined + "\n"
+	if err := subprocess.CanUseBubblewrap(); err != nil {
+		return "yes, with Landlock; Codex and `network` need bubblewrap, but " + err.Error()
+	}
+	if err := subprocess.CanIsolateNetwork(); err != nil {
+		return "yes, with bubblewrap, but " + err.Error()
+	}
+
+	return "yes, with bubblewrap"
 }
 
 func configPrintCommand() *cobra.Command {

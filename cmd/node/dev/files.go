@@ -95,9 +95,11 @@ func nodeFileText(plan *fleetPlan, n *member, set map[string]string, doc *roster
 	if err != nil {
 		return "", &exitcode.Error{Code: exitcode.Usage, Err: ofDev(err)}
 	}
-	for i, path := range cfg.Confine.Hide { // the nodes' files work from everywhere
-		if cfg.Confine.Hide[i], err = filepath.Abs(path); err != nil {
-			return "", err
+	for _, list := range [][]string{cfg.Confine.Hide, cfg.Confine.Show} { // the nodes' files work from everywhere
+		for i, path := range list {
+			if list[i], err = filepath.Abs(path); err != nil {
+				return "", err
+			}
 		}
 	}
 

@@ -10,7 +10,7 @@ import (
 
 var (
 	// namesFile matches the keys whose values are paths.
-	namesFile  = lazy.Regexp(`[._](dir|file|cert|key|ca|credentials|tokens|hide|read_only|store)$`)
+	namesFile  = lazy.Regexp(`[._](dir|file|cert|key|ca|credentials|tokens|hide|read_only|show|store)$`)
 	homePrefix = lazy.Regexp(`^(~|\$HOME|\$\{HOME\})(/|$)`)
 )
 

@@ -157,11 +157,16 @@ type SecretsSection struct {
 	Command []string
 }
 
-// ConfineSection names files and folders to protect from confined programs, beside those that the node knows of.
+// ConfineSection adjusts the isolation of programs to a machine.
 type ConfineSection struct {
-	Hide     []string
+	Hide     []string // beside what the node knows of
 	ReadOnly []string // also in a role's dir
+	Show     []string
+	Except   []string // handles, or AllSeats
 }
+
+// AllSeats stands for every handle in confine.except.
+const AllSeats = "*"
 
 // LoggingSection is where the log goes.
 type LoggingSection struct {

@@ -52,9 +52,9 @@ func TestCacheIsKeptForOneRole(t *testing.T) {
 	}{
 		"plain":            {},
 		"user":             {unavailable: subprocess.CanSwitch(), user: "54321", otherUser: "54322"},
-		"bwrap":            {unavailable: subprocess.CanConfine(), confine: true},
-		"strict":           {unavailable: subprocess.CanConfine(), confine: true, strict: true},
-		"user and confine": {unavailable: errors.Join(subprocess.CanSwitch(), subprocess.CanConfine()), user: "54321", otherUser: "54321", confine: true},
+		"bwrap":            {unavailable: subprocess.CanUseBubblewrap(), confine: true},
+		"strict":           {unavailable: subprocess.CanUseBubblewrap(), confine: true, strict: true},
+		"user and confine": {unavailable: errors.Join(subprocess.CanSwitch(), subprocess.CanUseBubblewrap()), user: "54321", otherUser: "54321", confine: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.unavailable != nil {

@@ -205,7 +205,7 @@ func TestCheckoutsSecretIsChecked(t *testing.T) {
 	for name, want := range map[string]string{"absent": `no secret "absent"`, "token": "TOKEN would give the command"} {
 		spec := shell("").Spec
 		spec.Repository = &events.RepositorySpec{Token: name}
-		if err := sandbox.Check(t.Context(), spec, secrets); err == nil || !strings.Contains(err.Error(), want) {
+		if err := sandbox.Check(t.Context(), spec, secrets, isolationIn("")("dev", spec)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

@@ -38,7 +38,7 @@ type Host struct {
 	Self  events.Incarnation
 	Total int // slots
 	// Check returns what the node lacks for such a sandbox, or nil.
-	Check func(context.Context, events.SandboxSpec) error
+	Check func(ctx context.Context, handle string, spec events.SandboxSpec) error
 	// Recorded reports whether a launch is still the one that its job runs, as the event log's leader has it.
 	Recorded func(context.Context, Ref) (bool, error)
 
@@ -105,7 +105,7 @@ func (h *Host) taken(ctx context.Context) (map[string]Occupant, error) {
 
 // Reserve keeps a slot for a sandbox, for ReserveFor. It replaces the job's earlier reservation.
 func (h *Host) Reserve(ctx context.Context, ref Ref) (Grant, error) {
-	if lacks := h.Check(ctx, ref.Spec); lacks != nil {
+	if lacks := h.Check(ctx, ref.Seat, ref.Spec); lacks != nil {
 		return Grant{Lacks: prefix(lacks.Error(), maxWhy)}, context.Cause(ctx)
 	}
 

@@ -15,7 +15,7 @@ import (
 func hostOf(machine sandbox.Machine) *sandbox.Host {
 	return &sandbox.Host{
 		Machine: machine, Self: "a.1", Total: 1,
-		Check:    func(context.Context, events.SandboxSpec) error { return nil },
+		Check:    func(context.Context, string, events.SandboxSpec) error { return nil },
 		Recorded: func(context.Context, sandbox.Ref) (bool, error) { return true, nil },
 	}
 }
@@ -53,7 +53,7 @@ func TestAHostCountsItsSlots(t *testing.T) {
 		machine.Exit("x", sandbox.Status{})
 		expectGrant(t, h, "z", true)
 
-		h.Check = func(context.Context, events.SandboxSpec) error { return errors.New("no command") }
+		h.Check = func(context.Context, string, events.SandboxSpec) error { return errors.New("no command") }
 		expectGrant(t, h, "z", false)
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
@@ -30,10 +31,8 @@ type LocalConfig struct {
 	// CacheDir holds the caches of roles. It is below DataDir, and not below Dir.
 	CacheDir string
 	Secrets  Secrets
-	Hidden   func() []string // from confined commands
-	Frozen   func() []string // for them, see subprocess.Confinement; nil: no folder is
-	// Strict returns what `confine: strict` hides, what shows below that, and what does not work as the role expects.
-	Strict func(read, hidden []string) (private, shown, problems []string)
+	// Isolation returns what decides what the command of a seat's sandbox sees; nil: it is not isolated.
+	Isolation func(handle string, spec events.SandboxSpec) isolation.Seat
 	// Send sends the report that a launch has ended.
 	Send func(context.Context, events.Mail) (uint64, error)
 	// InUse reports whether an open job still has the sandbox.

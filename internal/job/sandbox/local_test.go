@@ -16,6 +16,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
 	"github.com/seat-tenure/tenure/internal/agent/runner/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
@@ -28,6 +30,13 @@ type node struct {
 	exit   func()
 }
 
+// isolationIn isolates the sandboxes that ask for it. Those of the seat "dev" need not, since tests watch them through files and pids.
+func isolationIn(dataDir string) func(string, events.SandboxSpec) isolation.Seat {
+	cfg := nodeconfig.Config{DataDir: dataDir, Confine: nodeconfig.ConfineSection{Except: []string{"dev"}}}
+
+	return isolation.Node{Config: cfg, Company: func() company.Company { return company.Company{} }}.Sandbox
+}
+
 func startNode(t testing.TB, dataDir string, inUse bool) node {
 	return startErasingNode(t, dataDir, inUse, nil)
 }
@@ -37,12 +46,11 @@ func startErasingNode(t testing.TB, dataDir string, inUse bool, erased func(cont
 	n.Local = sandbox.NewLocal(sandbox.LocalConfig{
 		Dir: filepath.Join(dataDir, strings.Repeat("longer than a socket's path ", 4)), DataDir: filepath.Dir(dataDir), Secrets: secrets,
 		CacheDir: filepath.Join(dataDir, "caches"), Erased: erased,
-		Hidden:  func() []string { return []string{dataDir} },
-		Strict:  isolation.Strict,
-		Send:    func(_ context.Context, m events.Mail) (uint64, error) { n.mail <- m; return 1, nil },
-		InUse:   func(context.Context, sandbox.Ref) (bool, error) { return inUse, nil },
-		Counted: func(_ context.Context, _ sandbox.Ref, c budget.Count) error { n.counts <- c.Usage; return nil },
-		Log:     slog.New(slog.NewTextHandler(t.Output(), nil)),
+		Isolation: isolationIn(dataDir),
+		Send:      func(_ context.Context, m events.Mail) (uint64, error) { n.mail <- m; return 1, nil },
+		InUse:     func(context.Context, sandbox.Ref) (bool, error) { return inUse, nil },
+		Counted:   func(_ context.Context, _ sandbox.Ref, c budget.Count) error { n.counts <- c.Usage; return nil },
+		Log:       slog.New(slog.NewTextHandler(t.Output(), nil)),
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
@@ -108,7 +116,7 @@ func TestKilledKeeperMeansMissing(t *testing.T) {
 }
 
 func TestLocalSandboxIsRestricted(t *testing.T) {
-	for name, unavailable := range map[string]error{"user": subprocess.CanSwitch(), "confine": subprocess.CanConfine()} {
+	for name, unavailable := range map[string]error{"user": subprocess.CanSwitch(), "default": subprocess.CanConfine(nil)} {
 		t.Run(name, func(t *testing.T) {
 			if unavailable != nil {
 				t.Skip(unavailable)
@@ -117,8 +125,10 @@ func TestLocalSandboxIsRestricted(t *testing.T) {
 			os.Mkdir(dir, 0o700)
 			os.WriteFile(dir+"/private", []byte("private"), 0o600)
 			ref := shell(`echo mine >file; cat file ` + dir + `/private; ln -sf ` + dir + `/private "$JOB_QUESTION_FILE"`)
-			if ref.Spec.Confine = name == "confine"; name == "user" {
+			if name == "user" {
 				ref.Spec.User = "54321"
+			} else {
+				ref.Seat = "other"
 			}
 			n := startNode(t, dir, true)
 			start(t, n, ref, sandbox.Input{})
@@ -138,7 +148,7 @@ func TestCheckNamesWhatIsMissing(t *testing.T) {
 	} {
 		spec := shell("").Spec
 		change(&spec)
-		if err := sandbox.Check(t.Context(), spec, secrets); err == nil || !strings.Contains(err.Error(), want) {
+		if err := sandbox.Check(t.Context(), spec, secrets, isolationIn("")("dev", spec)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -130,7 +130,7 @@ func TestModelKeyIsChecked(t *testing.T) {
 	for key, want := range map[string]string{"": "OPENAI_API_KEY is not set", "absent": `no secret "absent"`, "token": "TOKEN would give the command"} {
 		spec := shell("").Spec
 		spec.Model = &events.ModelProviderSpec{Name: "openai", API: "openai-responses", Key: key}
-		if err := sandbox.Check(t.Context(), spec, secrets); err == nil || !strings.Contains(err.Error(), want) {
+		if err := sandbox.Check(t.Context(), spec, secrets, isolationIn("")("dev", spec)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

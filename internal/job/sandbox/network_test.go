@@ -54,7 +54,7 @@ func TestCheckRefusesANodeWithoutNetworkNamespaces(t *testing.T) {
 	os.WriteFile(dir+"/bwrap", []byte("#!/bin/sh\ncase $* in *--unshare-net*) exit 1;; esac\n"), 0o700)
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 	spec.Confine, spec.Network = true, &events.NetworkSpec{}
-	if err := sandbox.Check(t.Context(), spec, secrets); err == nil || !strings.Contains(err.Error(), "cannot make a network namespace") {
+	if err := sandbox.Check(t.Context(), spec, secrets, isolationIn("")("dev", spec)); err == nil || !strings.Contains(err.Error(), "cannot make a network namespace") {
 		t.Errorf("got %v", err)
 	}
 }

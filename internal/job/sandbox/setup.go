@@ -37,18 +37,6 @@ func (k *keeper) addSetup(program *subprocess.Program) error {
 	return nil
 }
 
-// setupFiles returns the node's file of a setup's program, which a confinement must show. A relative path is the checkout's.
-func setupFiles(setup []string) []string {
-	if len(setup) == 0 {
-		return nil
-	}
-	if path, err := exec.LookPath(setup[0]); err == nil && filepath.IsAbs(path) {
-		return []string{path}
-	}
-
-	return nil
-}
-
 // withFailedSetup returns the status of a launch that has ended before its command began. So its log is the setup's output.
 func withFailedSetup(s Status) Status {
 	why := fmt.Sprintf("the command was not started, because sandbox.setup failed with exit code %d", s.ExitCode)

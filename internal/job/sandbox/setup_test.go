@@ -110,12 +110,12 @@ func TestDiscardedChangesAreReported(t *testing.T) {
 	for script, want := range map[string]sandbox.Status{
 		`cat`: {Stdout: "the brief"},
 		`trap 'echo caught; exit 0' TERM; kill $PPID $$`:       {Stdout: "caught\n"},
-		`echo 1 >new; kill -9 $$`:                              {ExitCode: 137, Discarded: true},
+		`echo 1 >new; kill -9 $$`:                              {ExitCode: 137, Why: "the command ended with signal: killed", Discarded: true},
 		`git commit -q --allow-empty -m a; rm "$TMPDIR"/job-*`: {Discarded: true},
 		`echo 1 >numbers; echo Why? >"$JOB_QUESTION_FILE"`:     {Question: "Why?", Discarded: true},
 	} {
 		s := r.launch(r.withSetup(script))
-		endsRight := s.ExitCode == want.ExitCode && s.Stdout == want.Stdout && s.Question == want.Question && s.Why == ""
+		endsRight := s.ExitCode == want.ExitCode && s.Stdout == want.Stdout && s.Question == want.Question && s.Why == want.Why
 		if !endsRight || s.Discarded != want.Discarded {
 			t.Errorf("%s: got %+v", script, s)
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
 	"github.com/seat-tenure/tenure/internal/lib/platform"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
@@ -31,21 +32,23 @@ func user(spec events.SandboxSpec) (*subprocess.User, error) {
 }
 
 // Check returns what this node lacks to launch such a sandbox, or nil.
-func Check(ctx context.Context, spec events.SandboxSpec, secrets Secrets) error {
-	program := subprocess.Program{Command: spec.Provider}
-	if spec.Local() {
-		program = subprocess.Program{Command: spec.Command, Limits: limits(spec)}
-		if spec.Confine {
-			program.Confined = &subprocess.Confinement{}
-		}
-		if spec.Network != nil {
-			program.Network = &subprocess.Network{}
-		}
-	}
+func Check(ctx context.Context, spec events.SandboxSpec, secrets Secrets, seat isolation.Seat) error {
 	_, noSecret := secrets.expand(ctx, spec)
-	var noUser error
-	program.User, noUser = user(spec)
-	if err := errors.Join(noSecret, noUser, program.Check()); err != nil {
+	as, noUser := user(spec)
+	program := subprocess.Program{Command: spec.Provider, User: as}
+	var isolated bool
+	var noIsolation error
+	if spec.Local() {
+		program.Command, program.Limits = spec.Command, limits(spec)
+		isolated, noIsolation = seat.Isolates(spec.Command, as)
+	}
+	if isolated {
+		program.Confined = &subprocess.Confinement{Mounts: isolation.Mounts(spec.Command)}
+	}
+	if isolated && spec.Network != nil {
+		program.Network = &subprocess.Network{}
+	}
+	if err := errors.Join(noSecret, noUser, noIsolation, program.Check()); err != nil {
 		return fmt.Errorf("the sandbox's %s cannot run here: %w", program.Command[0], err)
 	}
 	return nil
@@ -61,7 +64,15 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	if plan.User, err = user(ref.Spec); err != nil {
 		return plan, err
 	}
-	folder := subprocess.Folder{Path: filepath.Join(l.Dir, ref.ID), Below: l.DataDir, Home: ref.Spec.Confine}
+	var seat isolation.Seat
+	if l.Isolation != nil {
+		seat = l.Isolation(ref.Seat, ref.Spec)
+	}
+	isolated, err := seat.Isolates(ref.Spec.Command, plan.User)
+	if err != nil {
+		return plan, err
+	}
+	folder := subprocess.Folder{Path: filepath.Join(l.Dir, ref.ID), Below: l.DataDir, Home: isolated}
 	if plan.Home, err = folder.Open(plan.User); err != nil {
 		return plan, err
 	}
@@ -69,7 +80,7 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	env.command["PWD"] = plan.Home.Work
 	env.command["JOB_QUESTION_FILE"] = filepath.Join(plan.Home.Tmp, questionFile)
 	env.command["JOB_USAGE_FILE"] = filepath.Join(plan.Home.Tmp, usageFile)
-	plan.Env, plan.Secrets = append(plan.Home.Env, assignments(env.command)...), env.secrets
+	plan.Env, plan.Secrets = append(plan.Home.Env(), assignments(env.command)...), env.secrets
 	if env.model != nil {
 		plan.Model = env.model
 		plan.Model.Room = in.Room
@@ -89,8 +100,10 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 			return plan, err
 		}
 	}
-	if ref.Spec.Confine {
-		l.confine(&plan)
+	if isolated {
+		if err := plan.confine(seat); err != nil {
+			return plan, err
+		}
 	}
 
 	control := l.control(ref.ID)
@@ -100,26 +113,33 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	)
 }
 
-// confine sets what the command of a plan sees on this node.
-func (l *Local) confine(plan *launchPlan) {
-	c := &subprocess.Confinement{Hidden: l.Hidden(), Own: plan.Home.All}
-	plan.Confined = c
-	if l.Frozen != nil {
-		c.Frozen = l.Frozen()
+// confine sets what the command of a plan sees on this node, and what it borrows from the node's user.
+func (p *launchPlan) confine(seat isolation.Seat) error {
+	spec := p.Ref.Spec
+	program := isolation.Program{Command: spec.Command, Mounts: isolation.Mounts(spec.Command)}
+	borrowed := seat.Variables()
+	if agent := seat.Agent(spec.Command, assignments(spec.Env), p.Home.Home); !seat.Apart() && agent.Layout.Var != "" {
+		vars, err := agent.Layout.Scratch(p.Home.Home, agent.Usual, nil) // the next launch may continue the agent's session
+		if err != nil {
+			return err
+		}
+		program = agent.Program(spec.Command)
+		borrowed = append(borrowed, agent.Vars...)
+		p.Env = append(p.Env, vars...)
 	}
+	p.Env = append(borrowed, p.Env...)
 
-	if spec := plan.Ref.Spec; spec.Strict {
-		c.Private, c.Shown, plan.Advice = l.Strict(spec.Read, c.Hidden)
+	program.Own = p.Home.All()
+	program.Read = spec.Read
+	program.Published = spec.Repository != nil || spec.Strict
+	program.Also = spec.Setup
+	p.Confined = seat.Confine(program)
+	if p.Checkout != nil { // the keeper then starts a wrapper, which runs git
+		p.Confined.Shown = append(p.Confined.Shown, p.Checkout.Git)
 	}
+	p.Advice = seat.Unshown(spec.Read)
 
-	// With a repository, the keeper starts a wrapper, which runs these two. If the command is missing, the keeper says so.
-	if command, err := exec.LookPath(plan.Ref.Spec.Command[0]); err == nil {
-		c.Shown = append(c.Shown, command)
-	}
-	c.Shown = append(c.Shown, setupFiles(plan.Ref.Spec.Setup)...)
-	if plan.Checkout != nil {
-		c.Shown = append(c.Shown, plan.Checkout.Git)
-	}
+	return nil
 }
 
 // spawn starts a keeper and returns once its command runs. After an error nothing runs.

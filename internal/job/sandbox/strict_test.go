@@ -13,7 +13,7 @@ import (
 
 // TestStrictSandbox: the command and the data directory are in the home folder, and the command loads a package from there.
 func TestStrictSandbox(t *testing.T) {
-	if err := subprocess.CanConfine(); err != nil {
+	if err := subprocess.CanUseBubblewrap(); err != nil {
 		t.Skip(err)
 	}
 	dir := isolationtest.Dir(t)
@@ -45,12 +45,12 @@ func TestStrictSandbox(t *testing.T) {
 	}
 
 	s := run("~/lbi")
-	if s.ExitCode == 0 || !strings.Contains(s.Stderr, "add its folder to sandbox.read") || !strings.Contains(s.Stderr, "~/lbi, which this node cannot find") {
+	if s.ExitCode == 0 || !strings.Contains(s.Stderr, "confine.show") || !strings.Contains(s.Stderr, "~/lbi, which this node cannot find") {
 		t.Errorf("without its package: %+v", s)
 	}
 
 	isolationtest.Write(t, dir, map[string]string{"home/lib/package": "echo 'API Error: 404 Not Found' >&2; exit 1"})
-	if s := run("~/lib"); s.ExitCode != 1 || strings.Contains(s.Stderr, "add its folder") {
+	if s := run("~/lib"); s.ExitCode != 1 || strings.Contains(s.Stderr, "confine.show") {
 		t.Errorf("after a failure that misses no file: %+v", s)
 	}
 }

@@ -1,17 +1,18 @@
 package subprocess
 
 import (
+	"errors"
 	"fmt"
-	"os/exec"
-	"slices"
+
+	"github.com/seat-tenure/tenure/internal/lib/platform"
 )
 
-// Confinement is what a program sees of the machine when bubblewrap runs it: its own processes and temporary
-// folder, the network unless it has a Network, and all files to read, but for those that are hidden.
+// Confinement is what a program sees of the machine: its own processes, the network unless it has a Network, and all
+// files to read, but for those that are hidden. Bubblewrap enforces it where that works, and Landlock elsewhere.
 type Confinement struct {
 	Hidden []string // files and folders; what is not there is passed over
-	Own    []string // folders that the program can change, also below hidden ones
-	// ReadOnly are files and folders that the program cannot change, although they are below Own.
+	Own    []string // files and folders that the program can change, also below hidden ones
+	// ReadOnly are files and folders that the program cannot change, although they are Own or below that.
 	ReadOnly []string
 	// Frozen are folders in which the program sees only the entries that were there at its start. A hidden file in
 	// any other folder shows once it is replaced or created. No confined program may be able to change them: it
@@ -22,46 +23,66 @@ type Confinement struct {
 	// Shown are files and folders that the program can read, with the links that lead to them, although they are below
 	// a private or temporary folder. Hidden paths stay hidden, and naming a private or temporary folder itself shows nothing.
 	Shown []string
+	// Mounts says that the program mounts file systems for a sandbox of its own, which Landlock forbids.
+	Mounts bool
 
 	offline bool // set by wrap: the program has a network of its own
 }
 
-// CanConfine returns why programs cannot be confined here, nil if they can.
-func CanConfine() error {
-	_, err := bubblewrap()
+// ErrCannotConfine means that this machine offers neither bubblewrap nor Landlock.
+var ErrCannotConfine = errors.New("this node cannot isolate programs")
+
+// A mechanism enforces confinements: bubblewrap if it has that, and otherwise Landlock.
+type mechanism struct {
+	bubblewrap   bubblewrap
+	noBubblewrap error // why that does not work
+	landlock     int   // version of the kernel's ABI
+}
+
+// mechanismFor returns what confines the programs of a user, nil for this process's.
+func mechanismFor(user *User) (m mechanism, err error) {
+	if platform.Portable {
+		return m, fmt.Errorf("%w, because that needs Linux", ErrCannotConfine)
+	}
+	if m.bubblewrap, m.noBubblewrap = findBubblewrap(user); m.noBubblewrap == nil {
+		return m, nil
+	}
+	if m.landlock, err = landlockABI(); err != nil {
+		return m, fmt.Errorf("%w: %w, and %w", ErrCannotConfine, m.noBubblewrap, err)
+	}
+
+	return m, nil
+}
+
+// CanConfine returns ErrCannotConfine, with its reasons, if the programs of a user cannot be confined here. nil is this
+// process's user.
+func CanConfine(user *User) error {
+	_, err := mechanismFor(user)
 	return err
 }
 
-// bubblewrap returns the path of bwrap, if it works here.
-func bubblewrap() (path string, err error) {
-	if path, err = exec.LookPath("bwrap"); err != nil {
-		return "", fmt.Errorf("%w; install bubblewrap on this node, or remove `confine` from the role", err)
-	}
-	if err := probe(path, "--unshare-pid", "--proc", "/proc"); err != nil {
-		return "", fmt.Errorf("%s cannot work here: %w; let this node's user make namespaces, or remove `confine` from the role", path, err)
-	}
-	return path, nil
+// CanUseBubblewrap returns why bubblewrap cannot confine this user's programs, nil if it can.
+func CanUseBubblewrap() error {
+	_, err := findBubblewrap(nil)
+	return err
 }
 
-// probe tries whether the bwrap at path can run a program with these flags.
-func probe(path string, flags ...string) error {
-	return (&exec.Cmd{Path: path, Args: slices.Concat([]string{path, "--ro-bind", "/", "/"}, flags, []string{"true"})}).Run()
-}
+// enforce changes the terms so that their program starts in the confinement, and in network unless that is nil.
+func (c Confinement) enforce(t *terms, network *Network) error {
+	m, err := mechanismFor(t.User)
+	switch {
+	case err != nil:
+		return err
+	case m.noBubblewrap == nil:
+		return m.bubblewrap.wrap(t, c, network)
+	case network != nil:
+		return fmt.Errorf("`network` needs bubblewrap, but %w; mend that on this node, or remove `network` from the role", m.noBubblewrap)
+	case c.Mounts:
+		return fmt.Errorf("its own sandbox needs bubblewrap, but %w; mend that on this node", m.noBubblewrap)
+	}
 
-// wrap returns the command line that runs a program in its confinement, as user and in network unless these are nil.
-func (c Confinement) wrap(path string, command []string, user *User, network *Network) (wrapped string, args []string, err error) {
-	if wrapped, err = bubblewrap(); err != nil {
-		return "", nil, err
-	}
-	args = []string{"bwrap", "--die-with-parent", "--unshare-pid", "--unshare-ipc", "--cap-drop", "ALL"}
-	command = append([]string{path}, command[1:]...)
-	if network != nil {
-		sockets, err := socketFiles(c.Own)
-		if err != nil {
-			return "", nil, err
-		}
-		c.Hidden, c.offline = slices.Concat(c.Hidden, sockets), true
-		args, command = append(args, "--unshare-net"), network.command(command)
-	}
-	return wrapped, slices.Concat(args, c.mounts(path, user), []string{"--"}, command), nil
+	grants, err := c.mounts(t.Path, t.User).grants()
+	t.Landlock = &ruleset{ABI: m.landlock, Grants: grants}
+
+	return err
 }

@@ -18,7 +18,7 @@ func TestCIKeepsProgramsApart(t *testing.T) {
 		return
 	}
 	const or = "or leave out what needs it, and say why: make ci NO_CONFINE='reason'"
-	if err := errors.Join(subprocess.CanConfine(), subprocess.CanIsolateNetwork()); err != nil {
+	if err := errors.Join(subprocess.CanUseBubblewrap(), subprocess.CanIsolateNetwork()); err != nil {
 		t.Errorf("%v; %s", err, or)
 	}
 	if os.Geteuid() != 0 {
@@ -29,7 +29,7 @@ func TestCIKeepsProgramsApart(t *testing.T) {
 // TestConfinedProgramCannotMoveWhatIsHidden: a program that can change a folder far above a hidden one cannot
 // put that elsewhere, where its next turn would see it.
 func TestConfinedProgramCannotMoveWhatIsHidden(t *testing.T) {
-	if err := subprocess.CanConfine(); err != nil {
+	if err := subprocess.CanUseBubblewrap(); err != nil {
 		t.Skip(err)
 	}
 	top := isolationtest.Dir(t)

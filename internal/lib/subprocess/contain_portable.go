@@ -49,6 +49,13 @@ func socketPair() ([2]int, error) {
 func startInGroup(*syscall.SysProcAttr, *os.File) {}
 func limitData(int, uint64) error                 { return errNeedsLinux }
 
+// So are confined programs before these.
+func landlockABI() (int, error) { return 0, ErrCannotConfine }
+
+func (ruleset) fork(func() (int, error), bool, <-chan struct{}) (int, error) {
+	return 0, ErrCannotConfine
+}
+
 // abandoned cannot be known here, so the input counts as read.
 func abandoned(*os.File) bool { return false }
 

@@ -43,16 +43,21 @@ func Living(table []Row, program Row, known []Row, hidden int) []int {
 	return slices.Sorted(maps.Keys(found))
 }
 
-// Wrap returns the command line that runs a program in a confinement.
+// Wrap returns the command line with which bubblewrap runs a program in a confinement.
 func Wrap(c Confinement, path string, command ...string) (wrapped string, args []string, err error) {
-	return c.wrap(path, command, nil, nil)
+	return WrapIn(c, path, command, nil, nil)
 }
 
 func WrapFor(c Confinement, path string, command []string, user *User) (wrapped string, args []string, err error) {
-	return c.wrap(path, command, user, nil)
+	return WrapIn(c, path, command, user, nil)
 }
 
-var WrapIn = Confinement.wrap
+func WrapIn(c Confinement, path string, command []string, user *User, network *Network) (wrapped string, args []string, err error) {
+	t := terms{Path: path, Args: command, User: user}
+	err = c.enforce(&t, network)
+
+	return t.Path, t.Args, err
+}
 
 var StartNetwork = (*Network).start
 

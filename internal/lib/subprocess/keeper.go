@@ -100,6 +100,7 @@ type keeper struct {
 	program int     // pid, 0 once it was reaped
 	leader  process // the program, also after that
 	lease   leaseEnd
+	wrapped bool // the program is bwrap, which runs the real one
 	killing bool
 	empty   bool // the kernel says there is no child left
 }
@@ -146,11 +147,13 @@ func parseRights(rights []byte) ([]int, error) {
 func keep(t terms, fds []int, changed <-chan os.Signal, unfit error) {
 	lease, err := newLeaseEnd()
 	defer lease.close()
-	k := &keeper{status: os.NewFile(uintptr(fds[keeperStatus]), "status"), lease: lease}
+	k := &keeper{status: os.NewFile(uintptr(fds[keeperStatus]), "status"), lease: lease, wrapped: t.Wrapped}
 	defer k.status.Close()
+	done := make(chan struct{})
+	defer close(done)
 	files := slices.Concat(fds[:keeperControl], fds[keeperPipes:]) // of the program
 	if err = errors.Join(unfit, err, unix.SetNonblock(fds[keeperControl], true)); err == nil {
-		k.program, err = t.start(files)
+		k.program, err = t.start(files, done)
 	}
 	control := os.NewFile(uintptr(fds[keeperControl]), "control")
 	defer control.Close()
@@ -168,8 +171,6 @@ func keep(t terms, fds []int, changed <-chan os.Signal, unfit error) {
 	p, _ := readProcess(k.program) // hidden where it became another user's already
 	k.leader = process{pid: k.program, start: p.start}
 	k.say(statusUp, k.program, p.start)
-	done := make(chan struct{})
-	defer close(done)
 	k.run(changed, readOrders(control, done))
 }
 
@@ -229,9 +230,11 @@ func (k *keeper) run(changed <-chan os.Signal, orders <-chan order) {
 			case order.what() == orderLease:
 				k.lease.set(order.until())
 			case k.program != 0 && order.what() == orderInterrupt:
-				_ = unix.Kill(k.program, unix.SIGINT)
+				program, _ := k.targets()
+				_ = unix.Kill(program, unix.SIGINT)
 			case k.program != 0 && graceOver == nil:
-				_ = unix.Kill(-k.program, unix.SIGTERM)
+				_, group := k.targets()
+				_ = unix.Kill(-group, unix.SIGTERM)
 				graceOver = time.After(map[byte]time.Duration{orderTerminate: termGrace, orderStop: stopGrace}[order.what()])
 			}
 		case <-k.lease.over: // another node may claim the seat now
@@ -259,6 +262,20 @@ func (k *keeper) run(changed <-chan os.Signal, orders <-chan order) {
 	}
 }
 
+// targets returns the process and the process group that get the program's signals.
+func (k *keeper) targets() (program, group int) {
+	if k.wrapped {
+		if program, group, ok := wrapped(k.program); ok {
+			return program, group
+		}
+	}
+
+	return k.program, k.program
+}
+
+// bwrap reports a signal as shells do.
+const signalled, lastSignal = 128, 64
+
 // reap collects the children that ended.
 func (k *keeper) reap() {
 	for {
@@ -281,10 +298,13 @@ func (k *keeper) reap() {
 			continue
 		}
 		k.program = 0
-		if ws.Signaled() {
+		switch code := ws.ExitStatus(); {
+		case ws.Signaled():
 			k.say(statusSignal, int(ws.Signal()))
-		} else {
-			k.say(statusExit, ws.ExitStatus())
+		case k.wrapped && code > signalled && code <= signalled+lastSignal:
+			k.say(statusSignal, code-signalled)
+		default:
+			k.say(statusExit, code)
 		}
 	}
 }

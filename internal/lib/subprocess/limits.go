@@ -67,6 +67,9 @@ func (p Program) bound(mark string, t *terms) error {
 		settings["cpu.max"] = fmt.Sprintf("%.0f 100000", l.CPU*100_000)
 	}
 	if l.Processes > 0 {
+		if t.Wrapped {
+			l.Processes += ownProcesses
+		}
 		settings["pids.max"] = strconv.Itoa(l.Processes)
 	}
 	for name, value := range settings {

@@ -44,17 +44,17 @@ func (c Confinement) steps(program string, user *User) (all []step) {
 		all = append(all, step{dir, ruleTemporary})
 	}
 	for _, dir := range c.Private {
-		if target, _ := resolve(dir); target != "/" && isDir(target) {
+		if target, _ := Resolve(dir); target != "/" && isDir(target) {
 			all = append(all, step{target, rulePrivate})
 		}
 	}
-	for _, path := range slices.Concat([]string{program}, c.Shown, c.Own) { // the path to one of Own may also go through a link
+	for _, path := range slices.Concat([]string{program, "/etc/resolv.conf"}, c.Shown, c.Own) { // the path to one of Own may also go through a link
 		all = append(all, way(path)...)
 	}
 
 	for rule, paths := range map[rule][]string{ruleOwn: c.Own, ruleReadOnly: c.ReadOnly, ruleFrozen: c.Frozen, ruleHidden: c.Hidden} {
 		for _, path := range paths {
-			target, links := resolve(path)
+			target, links := Resolve(path)
 			if target != "" {
 				all = append(all, step{target, rule})
 			}
@@ -80,7 +80,7 @@ func (c Confinement) steps(program string, user *User) (all []step) {
 
 // way returns the steps that make a path lead where it does on the machine, none if nothing is there.
 func way(path string) (all []step) {
-	target, links := resolve(path)
+	target, links := Resolve(path)
 	if target == "" {
 		return nil
 	}
@@ -90,7 +90,7 @@ func way(path string) (all []step) {
 	}
 	for _, dir := range above(path + "/") {
 		if left, found := strings.CutSuffix(dir, "/.."); found { // as in ~/.local/share/../bin, which installers put on PATH
-			passed, _ := resolve(left + "/")
+			passed, _ := Resolve(left + "/")
 			all = append(all, step{passed, rulePassed})
 		}
 	}
@@ -125,10 +125,13 @@ type mountTable struct {
 	access map[string]access // by mount point
 	args   []string
 	last   []string // arguments that must follow all mounts
+
+	listed    []string // shown folders, whose names are visible even if something in them is not
+	protected []string // all that is hidden or private, also below a masked mount
 }
 
-// mounts returns the arguments that make bwrap confine a program.
-func (c Confinement) mounts(program string, user *User) []string {
+// mounts returns what a program sees.
+func (c Confinement) mounts(program string, user *User) mountTable {
 	t := mountTable{access: map[string]access{}}
 	t.mount("/", readable, "--ro-bind", "/")
 	t.mount("/dev", masked, "--dev")
@@ -141,10 +144,10 @@ func (c Confinement) mounts(program string, user *User) []string {
 			if resolver := "/run/systemd/resolve"; s.at == "/run" && !c.offline { // its socket would pass names on
 				t.mount(resolver, readable, "--ro-bind-try", resolver)
 			}
-		case s.rule == rulePrivate && (now == readable || now == writable):
+		case s.rule == rulePrivate && now.allows(readable) && !slices.Contains(steps, step{s.at, ruleOwn}):
 			t.mount(s.at, emptied, "--tmpfs")
 			t.last = append(t.last, "--remount-ro", s.at)
-		case s.rule == ruleShown && now == emptied && mayShow(steps, s.at):
+		case s.rule == ruleShown && now == emptied && mayShow(steps, s.at) && !slices.Contains(steps, step{s.at, ruleOwn}):
 			t.show(s.at, readable)
 		case s.rule == rulePassed && now == emptied && mayShow(steps, s.at):
 			t.args = append(t.args, "--dir", s.at)
@@ -163,8 +166,19 @@ func (c Confinement) mounts(program string, user *User) []string {
 				t.mount(s.at, masked, "--ro-bind", "/dev/null")
 			}
 		}
+		t.note(s)
 	}
-	return append(t.args, t.last...)
+	return t
+}
+
+// note keeps what Landlock needs to know of a step beside its mount.
+func (t *mountTable) note(s step) {
+	switch {
+	case s.rule == ruleHidden, s.rule == rulePrivate:
+		t.protected = append(t.protected, s.at)
+	case s.rule == ruleShown && s.at != "/" && t.at(s.at) == readable:
+		t.listed = append(t.listed, s.at)
+	}
 }
 
 // mayShow reports whether a path can be mounted without undoing another step. Steps below it follow, and cover it again.

@@ -17,7 +17,7 @@ import (
 // confinable returns a folder with these files, see isolationtest.Write.
 func confinable(t *testing.T, files map[string]string) string {
 	t.Helper()
-	if err := subprocess.CanConfine(); err != nil {
+	if err := subprocess.CanUseBubblewrap(); err != nil {
 		t.Skip(err)
 	}
 	dir := isolationtest.Dir(t)
@@ -117,7 +117,7 @@ func TestUserIsConfinedBesideFoldersItCannotEnter(t *testing.T) {
 }
 
 func TestConfinedProgramMayLieInATemporaryFolder(t *testing.T) {
-	if err := subprocess.CanConfine(); err != nil {
+	if err := subprocess.CanUseBubblewrap(); err != nil {
 		t.Skip(err)
 	}
 	dir, err := os.MkdirTemp("/tmp", "tenure-test-") //nolint:usetesting // TMPDIR may be anywhere

@@ -37,16 +37,16 @@ const (
 	listenFiles  = 2
 )
 
-var errNotConfined = errors.New("`network` needs `confine: bwrap`")
+var errNotConfined = errors.New("only a confined program can have a network of its own")
 
 // CanIsolateNetwork returns why confined programs cannot get a network of their own here, nil if they can.
 func CanIsolateNetwork() error {
-	path, err := bubblewrap()
+	b, err := findBubblewrap(nil)
 	if err != nil {
 		return err
 	}
-	if err := probe(path, "--unshare-net"); err != nil {
-		return fmt.Errorf("%s cannot make a network namespace here: %w; let this node's user make them, or remove `network` from the role", path, err)
+	if err := b.probe(nil, "--unshare-net"); err != nil {
+		return fmt.Errorf("%s cannot make a network namespace here: %w; let this node's user make them, or remove `network` from the role", b.path, err)
 	}
 	return nil
 }
@@ -164,7 +164,7 @@ func socketFiles(except []string) (paths []string, _ error) {
 	}
 	var dirs []string
 	for _, dir := range except {
-		if target, _ := resolve(dir); target != "" {
+		if target, _ := Resolve(dir); target != "" {
 			dirs = append(dirs, target)
 		}
 	}
@@ -175,7 +175,7 @@ func socketFiles(except []string) (paths []string, _ error) {
 			continue
 		}
 		seen[path] = true
-		target, _ := resolve("/" + path)
+		target, _ := Resolve("/" + path)
 		info, err := os.Lstat(target)
 		if err == nil && info.Mode()&os.ModeSocket != 0 && !slices.ContainsFunc(dirs, func(dir string) bool { return within(target, dir) }) {
 			paths = append(paths, target)

@@ -84,7 +84,7 @@ func TestNetworkNeedsConfinement(t *testing.T) {
 	p := subprocess.Program{Command: []string{"true"}, Network: &subprocess.Network{}}
 	_, err := p.Start()
 	for _, err := range []error{err, p.Check()} {
-		if !strings.Contains(fmt.Sprint(err), "needs `confine") {
+		if !strings.Contains(fmt.Sprint(err), "only a confined program") {
 			t.Errorf("got %v", err)
 		}
 	}

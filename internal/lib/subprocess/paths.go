@@ -13,9 +13,9 @@ import (
 // maxLinks is how many links Linux follows in one path.
 const maxLinks = 40
 
-// resolve follows the links in a path, on which bwrap mounts nothing, and also returns where they are.
+// Resolve follows the links in a path, on which bwrap mounts nothing, and also returns where they are.
 // The target is "" if nothing is there.
-func resolve(path string) (target string, links []string) {
+func Resolve(path string) (target string, links []string) {
 	if !filepath.IsAbs(path) {
 		dir, err := syscall.Getwd()
 		if err != nil {
@@ -45,6 +45,32 @@ func resolve(path string) (target string, links []string) {
 		links, rest = append(links, next), append(strings.Split(to, "/"), rest...)
 	}
 	return target, links
+}
+
+// maxFirstLine is how much of a script's first line Linux reads.
+const maxFirstLine = 256
+
+// Interpreter returns the program that the first line of a script names, "" if the file is no script.
+func Interpreter(path string) string {
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // it may be a pipe
+	if err != nil {
+		return ""
+	}
+	defer file.Close()
+
+	head := make([]byte, maxFirstLine)
+	n, _ := file.Read(head)
+	line, isScript := strings.CutPrefix(string(head[:n]), "#!")
+	if !isScript {
+		return ""
+	}
+
+	line = strings.TrimLeft(line, " \t")
+	if end := strings.IndexAny(line, " \t\n"); end >= 0 { // a CR belongs to the name
+		return line[:end]
+	}
+
+	return line
 }
 
 // above lists the folders between the root and a path, from the top.

@@ -149,14 +149,15 @@ type Child struct {
 	// Gone is closed when the keeper is done with the program, or is not waited for any more.
 	Gone <-chan struct{}
 
-	run    *run
-	memory *Started
-	log    *slog.Logger
-	keeper *keeperProcess
-	pipes  pipes
-	group  string // control group; "" for none
-	limits Limits
-	stderr *stderrLog // read after End
+	run      *run
+	memory   *Started
+	log      *slog.Logger
+	keeper   *keeperProcess
+	pipes    pipes
+	confined bool
+	group    string // control group; "" for none
+	limits   Limits
+	stderr   *stderrLog // read after End
 
 	disconnect func() // ends Network.Serve
 
@@ -244,14 +245,14 @@ func notFound(program string, err error) error {
 	return fmt.Errorf("%w; %s, or correct the company document", err, do)
 }
 
-var errNeedsLinux = errors.New("`user`, `limits` and `confine` need Linux; remove them from the role")
+var errNeedsLinux = errors.New("`user` and `limits` need Linux; remove them from the role")
 
 // path returns where the program is on this machine, if it can run here.
 func (p Program) path() (string, error) {
 	if len(p.Command) == 0 || p.Command[0] == "" {
 		return "", errors.New("no program is named")
 	}
-	if platform.Portable && (p.User != nil || p.Confined != nil || p.Limits != Limits{}) {
+	if platform.Portable && (p.User != nil || p.Limits != Limits{}) {
 		return "", errNeedsLinux
 	}
 	path, err := find(p.Command[0])
@@ -273,11 +274,12 @@ func (p Program) path() (string, error) {
 
 // Check returns what Start needs and this machine does not have, nil if it has all.
 func (p Program) Check() error {
-	if _, err := p.path(); err != nil {
+	path, err := p.path()
+	if err != nil {
 		return err
 	}
 	if p.Confined != nil {
-		if err := CanConfine(); err != nil {
+		if err := p.Confined.enforce(&terms{Path: path, Args: p.Command, User: p.User}, p.Network); err != nil {
 			return err
 		}
 	}
@@ -286,7 +288,7 @@ func (p Program) Check() error {
 			return err
 		}
 	}
-	_, err := p.Limits.together()
+	_, err = p.Limits.together()
 	return err
 }
 
@@ -304,8 +306,9 @@ func (p Program) Start() (*Child, error) {
 	if name := p.Command[0]; p.Dir != "" && filepath.Base(name) != name {
 		p.Command = append([]string{path}, p.Command[1:]...)
 	}
+	t := terms{Path: path, Args: p.Command, Dir: p.Dir, Umask: int(programUmask.Load()) - 1, User: p.User}
 	if p.Confined != nil {
-		if path, p.Command, err = p.Confined.wrap(path, p.Command, p.User, p.Network); err != nil {
+		if err := p.Confined.enforce(&t, p.Network); err != nil {
 			return nil, err
 		}
 	}
@@ -313,7 +316,6 @@ func (p Program) Start() (*Child, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := terms{Path: path, Args: p.Command, Dir: p.Dir, Umask: int(programUmask.Load()) - 1, User: p.User}
 	if t.Env, err = p.environ(mark); err != nil {
 		return nil, err
 	}
@@ -325,7 +327,7 @@ func (p Program) Start() (*Child, error) {
 		log = slog.New(slog.DiscardHandler)
 	}
 	c := &Child{
-		run: &run{mark: mark}, group: t.Group, limits: p.Limits, memory: p.Mark.Started, log: log, stderr: &stderrLog{log: log, wrote: p.Wrote, hide: p.Hide},
+		run: &run{mark: mark}, confined: p.Confined != nil, group: t.Group, limits: p.Limits, memory: p.Mark.Started, log: log, stderr: &stderrLog{log: log, wrote: p.Wrote, hide: p.Hide},
 		out: make(chan []byte), hushed: make(chan struct{}), lines: make(chan []byte), skims: p.Skims, edges: p.Edges, longest: cmp.Or(p.MaxLine, MaxLine), hide: p.Hide, quit: make(chan struct{}),
 		started: make(chan error, 1), exited: make(chan ExitStatus, 1), resists: make(chan struct{}), gone: make(chan struct{}),
 		writing: make(chan struct{}), reading: make(chan struct{}), logging: make(chan struct{}),

@@ -21,10 +21,15 @@ type terms struct {
 	User      *User
 	Group     string // control group
 	Memory    uint64 // limit of each process, where there is no group; 0: none
+
+	// A confined program has one of these.
+	Wrapped  bool // Path is bwrap
+	Landlock *ruleset
 }
 
 // start starts the program with these descriptors, of which the first three are stdin, stdout and stderr.
-func (t terms) start(fds []int) (pid int, err error) {
+// Close done once the program has ended.
+func (t terms) start(fds []int, done <-chan struct{}) (pid int, err error) {
 	if t.Umask >= 0 {
 		defer unix.Umask(unix.Umask(t.Umask))
 	}
@@ -50,13 +55,21 @@ func (t terms) start(fds []int) (pid int, err error) {
 		for _, fd := range fds[:3] { // else the program could not open /dev/stderr
 			_ = unix.Fchown(fd, int(u.UID), int(u.GID))
 		}
-		attr.Sys.Credential = &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
+		attr.Sys.Credential = u.credential()
 		attr.Dir, _ = filepath.Abs(t.Dir) // the user must be able to reach it
 		if target, err := filepath.EvalSymlinks(attr.Dir); err == nil {
 			attr.Dir = target
 		}
 	}
-	pid, err = syscall.ForkExec(t.Path, t.Args, attr)
+	fork := func() (int, error) { return syscall.ForkExec(t.Path, t.Args, attr) }
+	if t.Landlock != nil {
+		pid, err = t.Landlock.fork(fork, t.User != nil, done)
+	} else {
+		pid, err = fork()
+	}
+	if t.Landlock != nil && t.User == nil && errors.Is(err, syscall.EACCES) { // such as for a hidden interpreter
+		return 0, fmt.Errorf("%w; %s", err, FileAdvice)
+	}
 	if err != nil && t.User != nil {
 		return 0, fmt.Errorf("user %s cannot enter %s or run %s: %w; give this user the right to both", t.User.Name, attr.Dir, t.Path, err)
 	}
@@ -68,12 +81,31 @@ func (t terms) start(fds []int) (pid int, err error) {
 	}
 	// A limit of the address space would be too strict: programs such as Node.js reserve far more of it than
 	// they use. What the program starts from now on has the same limit.
-	if err := limitData(pid, t.Memory); err != nil {
+	if err := t.limitMemory(pid); err != nil {
 		_ = unix.Kill(pid, unix.SIGKILL)
 		_, _ = unix.Wait4(pid, nil, 0, nil)
 		return 0, fmt.Errorf("this node cannot limit its memory: %w", err)
 	}
 	return pid, nil
+}
+
+// limitMemory limits the program. bwrap may have forked already, so its descendants are limited too, a generation at a time.
+func (t terms) limitMemory(pid int) error {
+	if err := limitData(pid, t.Memory); err != nil || !t.Wrapped {
+		return err
+	}
+
+	for range ownProcesses + 1 {
+		table, err := processTable()
+		if err != nil {
+			return err
+		}
+		for _, p := range descendants(table, pid) {
+			_ = limitData(p.pid, t.Memory) // it may have ended
+		}
+	}
+
+	return nil
 }
 
 // notRun tells what is wrong with a program that is there. The kernel's words are about its interpreter.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 )
 
 // User is an operating-system user that programs run as.
@@ -16,6 +17,10 @@ type User struct {
 	UID    uint32
 	GID    uint32
 	Groups []uint32 // beside GID
+}
+
+func (u *User) credential() *syscall.Credential {
+	return &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
 }
 
 // CanSwitch returns why this process cannot run programs as other users, nil if it can. A process with the
@@ -81,7 +86,7 @@ func (u User) Apart() *User {
 
 // commonVariables are those of a node that any program gets.
 var commonVariables = strings.Fields("PATH LANG LC_ALL LC_CTYPE TZ HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY " +
-	"http_proxy https_proxy all_proxy no_proxy SSL_CERT_FILE SSL_CERT_DIR NODE_EXTRA_CA_CERTS")
+	"http_proxy https_proxy all_proxy no_proxy SSL_CERT_FILE SSL_CERT_DIR NODE_EXTRA_CA_CERTS REQUESTS_CA_BUNDLE CURL_CA_BUNDLE GIT_SSL_CAINFO PIP_CERT")
 
 // common returns what of a node's environment is for any program.
 func common(environ []string) (env []string) {

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/config/statedir"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
@@ -87,9 +86,9 @@ func ReadOnly(c nodeconfig.Config, companyFile string) []string {
 	return absolute(append([]string{companyFile, self, c.API.TLS.Cert, c.Hooks.TLS.Cert, c.Stream.TLS.Cert, c.Stream.TLS.CA}, c.Confine.ReadOnly...))
 }
 
-// Frozen returns the folders in which a hidden file could be replaced or created. It leaves out those in a role's dir,
+// Frozen returns the folders in which a hidden file could be replaced or created. It leaves out those in the roles' dirs,
 // as subprocess.Confinement demands.
-func Frozen(hidden []string, c company.Company) []string {
+func Frozen(hidden, roleDirs []string) []string {
 	var dirs []string
 	for _, path := range hidden {
 		if info, err := os.Stat(path); err != nil || !info.IsDir() {
@@ -97,13 +96,7 @@ func Frozen(hidden []string, c company.Company) []string {
 		}
 	}
 	slices.Sort(dirs)
-	dirs = slices.DeleteFunc(slices.Compact(dirs), func(dir string) bool { return dir == "" })
-	for _, r := range c.Roles {
-		if own := resolved(r.Dir); own != "" {
-			dirs = slices.DeleteFunc(dirs, func(dir string) bool { return within(dir, own) })
-		}
-	}
-	return dirs
+	return slices.DeleteFunc(slices.Compact(dirs), func(dir string) bool { return dir == "" || inAny(dir, roleDirs) })
 }
 
 var (

@@ -120,7 +120,7 @@ func TestOperatorsNameMoreToHide(t *testing.T) {
 func TestFoldersThatARoleCanChangeAreNotFrozen(t *testing.T) {
 	dir := tree(t, map[string]string{"etc/tokens": "-> ../keys/v1", "keys/v1": "", "var/data/": "", "new/": "", "project/conf/key": "", "link": "-> project"})
 	hidden := []string{dir + "/etc/tokens", dir + "/var/data", dir + "/new/later", dir + "/project/conf/key"}
-	got := isolation.Frozen(hidden, company.Company{Roles: []company.Role{{}, {Dir: dir + "/link"}}})
+	got := isolation.Frozen(hidden, []string{dir + "/link"})
 	if want := []string{dir + "/etc", dir + "/keys", dir + "/new"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -136,13 +136,13 @@ func TestRisksOnThisNode(t *testing.T) {
 		cfg  nodeconfig.Config
 		want string
 	}{
-		{role: company.Role{Confine: true, Dir: dir + "/work"}},
-		{role: company.Role{Dir: dir + "/project"}, cfg: nodeconfig.Config{Secrets: vault}},
-		{role: company.Role{Confine: true, Dir: dir + "/link"}, want: "working directory"},
+		{role: company.Role{Dir: dir + "/work"}},
+		{role: company.Role{Dir: dir + "/project"}, cfg: nodeconfig.Config{Secrets: vault, Confine: nodeconfig.ConfineSection{Except: []string{"*"}}}},
+		{role: company.Role{Dir: dir + "/link"}, want: "working directory"},
 		{role: company.Role{User: "7", Dir: dir + "/tools"}, want: "PATH"},
-		{role: company.Role{Confine: true}, cfg: nodeconfig.Config{Secrets: vault}, want: "secrets.command"},
-		{role: company.Role{Confine: true}, cfg: nodeconfig.Config{Secrets: vault, Confine: nodeconfig.ConfineSection{Hide: []string{dir}}}},
-		{role: company.Role{Confine: true}, cfg: nodeconfig.Config{Confine: nodeconfig.ConfineSection{Hide: []string{"typo"}}}, want: "typo, which does not exist"},
+		{role: company.Role{}, cfg: nodeconfig.Config{Secrets: vault}, want: "secrets.command"},
+		{role: company.Role{}, cfg: nodeconfig.Config{Secrets: vault, Confine: nodeconfig.ConfineSection{Hide: []string{dir}}}},
+		{role: company.Role{}, cfg: nodeconfig.Config{Confine: nodeconfig.ConfineSection{Hide: []string{"typo"}}}, want: "typo, which does not exist"},
 	} {
 		got := isolation.Risks(c.cfg, company.Company{Roles: []company.Role{c.role}})
 		if len(got) != min(1, len(c.want)) || !strings.Contains(fmt.Sprint(got), c.want) {

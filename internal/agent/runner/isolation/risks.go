@@ -1,7 +1,6 @@
 package isolation
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,91 +9,103 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 )
 
-// Risks returns what weakens the isolation of a company's roles on this node. company.Company.Risks has those that
-// hold on every node.
+// Risks returns what weakens the isolation of a company's roles on this node, and what does not show although it is asked
+// for. company.Company.Risks has the risks that hold on every node.
 func Risks(cfg nodeconfig.Config, c company.Company) (risks []company.Risk) {
-	risks = slices.Concat(unisolatedRisks(c), strictRisks(cfg, c))
+	var first *company.Role // whose programs are isolated
+	told := map[string]bool{}
 	for _, r := range c.Roles {
-		dir := resolved(r.Dir)
-		if dir == "" || !r.Confine && r.User == "" {
+		if !startsPrograms(r) || (excepts(cfg, r.Handle) && !r.Confine && r.Network == nil) {
 			continue
 		}
-		holds := func(path string) bool { return filepath.IsAbs(path) && within(resolved(path), dir) }
-		warn := func(why string) {
-			risks = append(risks, company.Risk{Handle: r.Handle, Key: "dir", Message: why, Fix: "give the role a dir that has only its own work"})
+		if first == nil {
+			first = &r
 		}
-		if holds(workdir()) {
-			warn("dir holds the node's working directory, so its program can leave a node.yaml or a program there for the node to use")
+
+		risks = append(risks, dirRisks(r)...)
+		if r.Sandbox == nil {
+			continue
 		}
-		path := filepath.SplitList(os.Getenv("PATH"))
-		if i := slices.IndexFunc(path, holds); i >= 0 {
-			warn("dir holds " + path[i] + " of the node's PATH, so its program can replace programs that the node starts")
+		for _, why := range unshown(cfg, "sandbox.read", r.Sandbox.Read) {
+			if !told[why] {
+				told[why] = true
+				risks = append(risks, company.Risk{Handle: r.Handle, Key: "sandbox", Message: why, Fix: "correct or remove that entry if the command needs it on this node"})
+			}
 		}
 	}
-	i := slices.IndexFunc(c.Roles, func(r company.Role) bool { return r.Confine })
-	if i < 0 {
+	if first == nil {
 		return risks
 	}
+
 	warn := func(why, fix string) {
-		risks = append(risks, company.Risk{Handle: c.Roles[i].Handle, Key: "confine", Message: why, Fix: fix})
+		risks = append(risks, company.Risk{Handle: first.Handle, Key: "confine", Message: why, Fix: fix})
 	}
 	if len(cfg.Secrets.Command) > 0 && len(cfg.Confine.Hide) == 0 {
-		warn("confined programs can read the files that secrets.command reads, and so get any seat's secret", "list these files or their folder in confine.hide")
+		warn("the node does not know which files secrets.command reads, and cannot hide those outside the home folder", "list these files or their folder in confine.hide")
 	}
 	for _, path := range slices.Concat(cfg.Confine.Hide, cfg.Confine.ReadOnly) {
 		if resolved(path) == "" {
 			warn("the node file protects "+path+", which does not exist", "create it, or correct confine.hide or confine.read_only")
 		}
 	}
-	return risks
-}
-
-// unisolatedRisks returns one risk for all roles whose programs run without isolation, at the first of them.
-func unisolatedRisks(c company.Company) []company.Risk {
-	var handles []string
-	for _, r := range c.Roles {
-		if r.RunsUnisolated() {
-			handles = append(handles, r.Handle)
-		}
-	}
-	if len(handles) == 0 {
-		return nil
-	}
-
-	who := handles[0]
-	if len(handles) > 1 {
-		who += fmt.Sprintf(" and %d more", len(handles)-1)
-	}
-
-	return []company.Risk{{
-		Handle: handles[0], Key: "confine", Fix: "set user or confine on every role that runs a program",
-		Message: "the programs of " + who + " run without isolation, so they can read the node's token and secrets, and change the files of its user",
-	}}
-}
-
-// strictRisks returns what does not show under `confine: strict` although it is asked for, each at its first role.
-func strictRisks(cfg nodeconfig.Config, c company.Company) (risks []company.Risk) {
-	if !slices.ContainsFunc(c.Roles, isStrict) {
-		return nil
-	}
-
-	here := strictHere()
-	hidden := Hidden(cfg)
-	told := map[string]bool{}
-	for _, r := range c.Roles {
-		if !isStrict(r) {
-			continue
-		}
-
-		for _, why := range here.problems(r.Sandbox.Read, hidden) {
-			if !told[why] {
-				told[why] = true
-				risks = append(risks, company.Risk{Handle: r.Handle, Key: "sandbox", Message: why, Fix: "correct or remove that setting if the command needs it on this node"})
-			}
-		}
+	for _, why := range unshown(cfg, "confine.show", absolute(cfg.Confine.Show)) {
+		warn(why, "correct or remove that entry")
 	}
 
 	return risks
 }
 
-func isStrict(r company.Role) bool { return r.Sandbox != nil && r.Sandbox.Strict }
+// startsPrograms reports whether the node starts a program for the role.
+func startsPrograms(r company.Role) bool {
+	isProgram := func(s company.ToolServer) bool { return len(s.Command) > 0 }
+
+	return r.Runner.Traits().Program || (r.Sandbox != nil && r.Sandbox.Local()) || slices.ContainsFunc(r.Servers, isProgram)
+}
+
+// dirRisks returns what the node runs or reads from a role's dir.
+func dirRisks(r company.Role) (risks []company.Risk) {
+	dir := resolved(r.Dir)
+	holds := func(path string) bool { return dir != "" && filepath.IsAbs(path) && within(resolved(path), dir) }
+	warn := func(why string) {
+		risks = append(risks, company.Risk{Handle: r.Handle, Key: "dir", Message: why, Fix: "give the role a dir that has only its own work"})
+	}
+
+	if holds(workdir()) {
+		warn("dir holds the node's working directory, so its program can leave a node.yaml or a program there for the node to use")
+	}
+	path := filepath.SplitList(os.Getenv("PATH"))
+	if i := slices.IndexFunc(path, holds); i >= 0 {
+		warn("dir holds " + path[i] + " of the node's PATH, so its program can replace programs that the node starts")
+	}
+
+	return risks
+}
+
+// Unshown explains the entries of sandbox.read that do not show all that they name on this node.
+func (s Seat) Unshown(read []string) []string { return unshown(s.node.Config, "sandbox.read", read) }
+
+func unshown(cfg nodeconfig.Config, key string, entries []string) (reasons []string) {
+	if len(entries) == 0 {
+		return nil
+	}
+
+	here, hidden := thisUser(), Hidden(cfg)
+	for _, entry := range entries {
+		target := ""
+		if paths := here.expand([]string{entry}); len(paths) > 0 {
+			target = resolved(paths[0])
+		}
+
+		home := slices.IndexFunc(here.homes, func(dir string) bool { return within(dir, target) })
+		switch {
+		case target == "":
+			reasons = append(reasons, key+" has "+entry+", which this node cannot find")
+		case inAny(target, hidden):
+			reasons = append(reasons, key+" has "+entry+", which stays hidden as one of the node's own files, or by confine.hide")
+		case home >= 0:
+			reasons = append(reasons, key+" has "+entry+", but the home folder "+here.homes[home]+" stays hidden; name what is inside it")
+		}
+	}
+
+	return reasons
+}

@@ -33,11 +33,9 @@ func TestWhatDoesNotShowIsToldOnce(t *testing.T) {
 
 	for _, c := range []struct{ path, read, want string }{
 		{".::" + dir, "~/tools", ""},
-		{dir + "/home/", "~/tools", "PATH has"},
 		{"", "~/none", "~/none, which this node cannot find"},
 		{"", "~/secrets/bin", "one of the node's own files"},
 		{"", dir + "/home", "/home stays hidden"},
-		{"", "~/project", "/node stays hidden"},
 	} {
 		t.Setenv("PATH", c.path)
 		role := "runner: {sandbox: {}}, confine: strict, sandbox: {command: [a], read: [" + c.read + "]}"
@@ -47,17 +45,12 @@ func TestWhatDoesNotShowIsToldOnce(t *testing.T) {
 	}
 }
 
-func TestProgramsWithoutIsolationAreToldOnce(t *testing.T) {
-	harmless := []string{
-		"runner: {echo: {}}", "runner: {exec: [a]}, confine: bwrap", "runner: {exec: [a]}, user: u", "runner: {exec: [tenure, demo-agent, lead]}",
-		"runner: {sandbox: {}}, sandbox: {command: [a], provider: [p]}",
+func TestWhatConfineShowMissesIsTold(t *testing.T) {
+	cfg := nodeconfig.Config{Confine: nodeconfig.ConfineSection{Show: []string{"/no/such"}}}
+	if got := nodeRisks(t, cfg, "runner: {echo: {}}"); len(got) > 0 {
+		t.Errorf("without a program: got %v", got)
 	}
-	if got := nodeRisks(t, nodeconfig.Config{}, harmless...); len(got) > 0 {
-		t.Errorf("got %v", got)
-	}
-
-	got := nodeRisks(t, nodeconfig.Config{}, append(harmless, "runner: {exec: [a]}", "runner: {sandbox: {}}, sandbox: {command: [a]}")...)
-	if len(got) != 1 || !strings.Contains(got[0].Message, "r5 and 1 more run without isolation") {
+	if got := nodeRisks(t, cfg, "runner: {exec: [a]}"); len(got) != 1 || !strings.Contains(got[0].Message, "confine.show has /no/such") {
 		t.Errorf("got %v", got)
 	}
 }

@@ -13,7 +13,8 @@ const serversDir = "servers"
 
 // A Place is where an MCP server runs, and as whom.
 type Place struct {
-	Home    subprocess.Home  // its All are what the server may change
+	Home    subprocess.Home
+	Own     []string         // what the server may change
 	User    *subprocess.User // nil for the node's
 	SeatDir string           // replaces company.SeatDir
 }
@@ -22,21 +23,32 @@ type Place struct {
 //
 // A server may have secrets that an isolated agent must not get, and it loads code from its HOME and working directory.
 // So it gets folders of its own, and a group that closes these and its process to an agent of the same user.
-func PlaceServer(seat subprocess.Folder, role company.Role, s company.ToolServer, user *subprocess.User) (Place, error) {
+func PlaceServer(seat subprocess.Folder, role company.Role, s company.ToolServer, user *subprocess.User, confined bool) (Place, error) {
 	shared := sharedFolder(seat)
-	shared.Home = role.Confine
+	shared.Home = confined
 	home, err := shared.Open(user)
-	p := Place{Home: home, User: user, SeatDir: home.Work}
-	if err != nil || s.URL != "" || !role.KeepsServersApart() {
+	p := Place{Home: home, Own: home.All(), User: user, SeatDir: home.Work}
+	if err != nil || s.URL != "" || !keepsApart(role, confined) {
 		return p, err
 	}
 	if user != nil {
 		p.User = user.Apart()
 	}
-	if p.Home, err = ownFolder(seat, s.Name).Open(p.User); err == nil && s.UsesSeatDir() {
-		p.Home.All = append(p.Home.All, p.SeatDir)
+	p.Home, err = ownFolder(seat, s.Name).Open(p.User)
+	if p.Own = p.Home.All(); s.UsesSeatDir() {
+		p.Own = append(p.Own, p.SeatDir)
 	}
 	return p, err
+}
+
+// keepsApart reports whether the role is isolated and has a program that could otherwise reach its servers. A confined
+// sandbox cannot: it has folders and processes of its own.
+func keepsApart(r company.Role, confined bool) bool {
+	if r.Runner.Traits().Program {
+		return confined || r.User != ""
+	}
+
+	return r.User != "" && r.Sandbox != nil && r.Sandbox.Local()
 }
 
 // EmptyServerFolders is subprocess.Folder.Empty for all servers of a seat.

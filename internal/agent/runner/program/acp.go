@@ -30,13 +30,11 @@ type ACP struct {
 	Task    string           // what the agent is to do, for every turn
 	Permit  []string         // the kinds of its own tools that it may use when it asks
 	Gateway *gateway.Gateway // nil: every turn fails, and says why
-	Forgets bool             // the next turn may be somebody else's, so the agent is to keep nothing but a session
-	// Scope, if not nil, names the memory scope of a turn. A turn that has one runs as if Forgets were set.
-	Scope func(runner.Request) string
 }
 
 // Traits implements runner.Runner. The agent does not speak the exec protocol, so it reports nothing about itself.
 func (a ACP) Traits() runner.Traits {
+	a.owned = true
 	exec := a.Exec.Traits()
 	return runner.Traits{Name: exec.Name, Longest: exec.Longest, UsesModel: true, Check: exec.Check, Instructions: a.Instructions, WithTask: a.WithTask}
 }
@@ -64,20 +62,10 @@ func (a ACP) Run(ctx context.Context, req runner.Request, calls runner.Calls) (r
 	a.owned, a.skims, a.maxLine = true, true, acp.MaxLine
 	var s *session.Session
 	var release func()
-	layout := session.LayoutOf(a.Program)
-	a.Exec, s, release, err = a.settledInSession(ctx, req.Seat, layout)
+	a.Exec, s, release, err = a.settledInSession(ctx, req, session.LayoutOf(a.Program), a.Program)
 	defer release()
 	if err != nil {
 		return runner.Reply{}, err
-	}
-	forgets := a.Forgets || a.Scope != nil && a.Scope(req) != ""
-	if s == nil && forgets { // agents keep each chat in their home, where their tools find it later
-		defer subprocess.Remove(a.home.Tmp)
-		vars, err := layout.Scratch(a.home.Tmp, a.environ(), a.env.User)
-		if err != nil {
-			return runner.Reply{}, &StartError{a.String(), err}
-		}
-		a.env.Vars = slices.Concat(a.env.Vars, vars)
 	}
 	line, placed, err := a.turnLine(ctx, req)
 	defer placed.Remove()
@@ -165,7 +153,7 @@ func (a ACP) attempt(ctx context.Context, req runner.Request, r *acpRun) (runner
 	}
 	end := acpEnd{
 		cause: cause, failure: failure, submitted: r.reply, listed: open.Listed(), said: a.finalText(result), cut: result.Cut,
-		exit: proc.Exit(), limit: a.limit(), trace: Trace{Program: a.String(), Stderr: proc.LastWords()},
+		exit: proc.Exit(), limit: a.limit(), trace: a.trace(proc),
 	}
 	for line := range strings.Lines(end.said) {
 		r.wrote(runner.Clip(strings.TrimSpace(line), maxShownLine), false)

@@ -38,9 +38,6 @@ type CLI struct {
 	Kind    CLIKind          // which agent
 	Task    string           // what the agent is to do, for every turn
 	Gateway *gateway.Gateway // nil: every turn fails, and says why
-	// Scope, if not nil, names the memory scope of a turn. A turn that has one runs ScopedKind instead of Kind.
-	Scope      func(runner.Request) string
-	ScopedKind CLIKind
 }
 
 // CLIKind describes a command line.
@@ -55,13 +52,13 @@ type CLIKind struct {
 	// Plain: the lines together are what it says, and not the last alone.
 	Plain bool
 
-	event         func(line []byte) agentEvent                        // nil: it reports no usage
-	answerMark    string                                              // is in the lines from which Says takes a text, unless Plain is set
-	interruptible bool                                                // on SIGINT it stops and reports its totals
-	dollarFlag    string                                              // limits what one run spends
-	dirFlag       string                                              // lets it read a folder beside the one that it works in
-	defaults      []string                                            // variables that a role's env overrides, unlike those of Env
-	forSeat       func(k CLIKind, args []string, scoped bool) CLIKind // see ForSeat; it may change args
+	event         func(line []byte) agentEvent           // nil: it reports no usage
+	answerMark    string                                 // is in the lines from which Says takes a text, unless Plain is set
+	interruptible bool                                   // on SIGINT it stops and reports its totals
+	dollarFlag    string                                 // limits what one run spends
+	dirFlag       string                                 // lets it read a folder beside the one that it works in
+	defaults      []string                               // variables that a role's env overrides, unlike those of Env
+	forSeat       func(k CLIKind, args []string) CLIKind // see ForSeat; it may change args
 	layout        session.Layout
 	inSession     func(k CLIKind, id, dir string) CLIKind // continues the session id, or begins one for ""
 }
@@ -180,12 +177,9 @@ func (c CLI) Run(ctx context.Context, req runner.Request, calls runner.Calls) (r
 	ctx, cancel := context.WithTimeoutCause(ctx, c.limit(), errTimeout)
 	defer cancel()
 	c.owned, c.skims = true, true
-	if c.Scope != nil && c.Scope(req) != "" {
-		c.Kind = c.ScopedKind
-	}
 	var s *session.Session
 	var release func()
-	c.Exec, s, release, err = c.settledInSession(ctx, req.Seat, c.Kind.layout)
+	c.Exec, s, release, err = c.settledInSession(ctx, req, c.Kind.layout, c.Kind.Program)
 	defer release()
 	if err != nil {
 		return runner.Reply{}, err
@@ -241,7 +235,7 @@ func (c CLI) runOnce(ctx context.Context, req runner.Request, calls runner.Calls
 	if r.broke != nil { // no call is under way any more
 		panic(r.broke)
 	}
-	reply, err = c.outcome(ctx, r, open.Listed(), strings.TrimRight(said, "\n"), failed, Trace{Program: c.String(), Stderr: proc.LastWords()}, proc.Exit())
+	reply, err = c.outcome(ctx, r, open.Listed(), strings.TrimRight(said, "\n"), failed, c.trace(proc), proc.Exit())
 	reply, err = usage.explain(reply, err, r.wrote)
 	return reply, errors.Join(err, alive)
 }
@@ -407,8 +401,15 @@ func (c CLI) WithTask(task string) runner.Runner {
 	return c
 }
 
+// Check returns what the agent needs and this machine does not have, nil if it has all.
+func (c CLI) Check(ctx context.Context) error {
+	c.owned = true
+
+	return c.check(ctx, c.Kind.Program)
+}
+
 // Traits implements runner.Runner. The agent does not speak the exec protocol, so it reports nothing about itself.
 func (c CLI) Traits() runner.Traits {
 	exec := c.Exec.Traits()
-	return runner.Traits{Name: exec.Name, Longest: exec.Longest, UsesModel: true, Check: exec.Check, Instructions: c.Instructions, WithTask: c.WithTask}
+	return runner.Traits{Name: exec.Name, Longest: exec.Longest, UsesModel: true, Check: c.Check, Instructions: c.Instructions, WithTask: c.WithTask}
 }

@@ -5,31 +5,25 @@ import (
 	"strings"
 )
 
-// ForSeat returns the kind as a seat runs it, with the role's arguments. If the seat's memory is scoped, the agent
-// keeps nothing from one turn for the next, whatever the role says: the next may be somebody else's.
-func (k CLIKind) ForSeat(args []string, scoped bool) CLIKind {
+// ForSeat returns the kind as a seat runs it, with the role's arguments. Only a session carries anything from one turn to
+// the next, whatever the role says: the next may be somebody else's.
+func (k CLIKind) ForSeat(args []string) CLIKind {
 	if k.forSeat == nil {
 		return k.With(args)
 	}
-	return k.forSeat(k, slices.Clone(args), scoped)
+	return k.forSeat(k, slices.Clone(args))
 }
-
-const noAutoMemory = "CLAUDE_CODE_DISABLE_AUTO_MEMORY=1"
 
 // deadEnds are Claude Code's tools that promise what ends with its process, or that pass for the seat's.
 var deadEnds = []string{"CronCreate", "CronDelete", "CronList", "ScheduleWakeup", "SendMessage", "ListAgents"}
 
-func claudeForSeat(k CLIKind, args []string, scoped bool) CLIKind {
+func claudeForSeat(k CLIKind, args []string) CLIKind {
 	wanted := toolsNamed(args)
 	if denied := slices.DeleteFunc(slices.Clone(deadEnds), func(name string) bool { return slices.Contains(wanted, name) }); len(denied) > 0 {
 		k.Program = slices.Insert(slices.Clone(k.Program), 1, "--disallowedTools="+strings.Join(denied, ",")) // a flag follows, which ends the list
 	}
-	if scoped {
-		k.Env = append(slices.Clone(k.Env), noAutoMemory)
-		k = k.With([]string{"--no-session-persistence"})
-		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "--continue" || arg == "-c" }) // the newest session may be anybody's
-	}
-	return k.With(args)
+	args = slices.DeleteFunc(args, func(arg string) bool { return arg == "--continue" || arg == "-c" }) // there is nothing to continue
+	return k.With([]string{"--no-session-persistence"}).With(args)
 }
 
 // toolsNamed returns the tools that Claude Code's arguments ask for.
@@ -48,15 +42,10 @@ func toolsNamed(args []string) (names []string) {
 	return names
 }
 
-func codexForSeat(k CLIKind, args []string, scoped bool) CLIKind {
-	if !scoped {
-		return k.With(args)
-	}
+func codexForSeat(k CLIKind, args []string) CLIKind {
 	drop := []string{"--ephemeral"}      // Codex refuses a flag that is repeated
-	if slices.Contains(args, "--last") { // the newest session may be anybody's
+	if slices.Contains(args, "--last") { // there is nothing to continue
 		drop = append(drop, "resume", "fork", "--last", "--all")
-	} else if i := slices.Index(args, "resume"); i >= 0 {
-		args[i] = "fork" // resume adds to the session in spite of --ephemeral
 	}
 	return k.With([]string{"--ephemeral"}).With(slices.DeleteFunc(args, func(arg string) bool { return slices.Contains(drop, arg) }))
 }

@@ -22,24 +22,20 @@ func TestForSeat(t *testing.T) {
 	const all = "claude --disallowedTools=CronCreate,CronDelete,CronList,ScheduleWakeup,SendMessage,ListAgents -p"
 	for _, c := range []struct {
 		agent, args string
-		scoped      bool
 		want        string // … stands for the rest of the kind's own arguments
 	}{
-		{"claude-code", "--continue", false, all + "… --continue"},
-		{"claude-code", "--continue --model m -c", true, all + "… --no-session-persistence --model m"},
-		{"claude-code", "--append-system-prompt SendMessage", false, all + "… --append-system-prompt SendMessage"},
-		{"claude-code", "--tools=Read,CronList --allowedTools Bash SendMessage", false,
-			"claude --disallowedTools=CronCreate,CronDelete,ScheduleWakeup,ListAgents -p… --tools=Read,CronList --allowedTools Bash SendMessage"},
-		{"codex", "resume --last -", false, "codex exec… resume --last -"},
-		{"codex", "-m m --ephemeral", true, "codex exec… --ephemeral -m m"},
-		{"codex", "resume --last --all -", true, "codex exec… --ephemeral -"},
-		{"codex", "resume 1234 -", true, "codex exec… --ephemeral fork 1234 -"},
+		{"claude-code", "--continue --model m -c", all + "… --no-session-persistence --model m"},
+		{"claude-code", "--append-system-prompt SendMessage", all + "… --no-session-persistence --append-system-prompt SendMessage"},
+		{"claude-code", "--tools=Read,CronList --allowedTools Bash SendMessage",
+			"claude --disallowedTools=CronCreate,CronDelete,ScheduleWakeup,ListAgents -p… --no-session-persistence --tools=Read,CronList --allowedTools Bash SendMessage"},
+		{"codex", "-m m --ephemeral", "codex exec… --ephemeral -m m"},
+		{"codex", "resume --last --all -", "codex exec… --ephemeral -"},
 	} {
 		kind := program.CLIKinds[c.agent]
 		args := strings.Fields(c.args)
-		got := strings.Replace(strings.Join(kind.ForSeat(args, c.scoped).Program, " "), " "+strings.Join(kind.Program[2:], " "), "…", 1)
+		got := strings.Replace(strings.Join(kind.ForSeat(args).Program, " "), " "+strings.Join(kind.Program[2:], " "), "…", 1)
 		if got != c.want || strings.Join(args, " ") != c.args {
-			t.Errorf("%s, scoped %t: got %s, want %s; the role's are now %q", c.args, c.scoped, got, c.want, args)
+			t.Errorf("%s: got %s, want %s; the role's are now %q", c.args, got, c.want, args)
 		}
 	}
 }
@@ -91,16 +87,15 @@ func TestClaudeCodeVariables(t *testing.T) {
 	t.Parallel()
 	on := []string{"CLAUDE_CODE_DISABLE_FILE_MENTIONS=0", "CLAUDE_CODE_DISABLE_AUTO_MEMORY=0"}
 	for _, c := range []struct {
-		role   []string
-		scoped bool
-		want   string
-	}{{nil, false, "11"}, {on, false, "00"}, {on, true, "01"}} {
-		agent, dir := scriptedCLI(t, program.CLIKinds["claude-code"].ForSeat(nil, c.scoped),
+		role []string
+		want string
+	}{{nil, "11"}, {on, "01"}} {
+		agent, dir := scriptedCLI(t, program.CLIKinds["claude-code"].ForSeat(nil),
 			`cat >/dev/null; printf %s "$CLAUDE_CODE_DISABLE_FILE_MENTIONS$CLAUDE_CODE_DISABLE_AUTO_MEMORY" > "$0/env"`)
 		agent.Env = func(context.Context) (program.Env, error) { return program.Env{Vars: c.role}, nil }
 		_, _ = agent.Run(t.Context(), runnertest.Request(), &witness{t: t}) // it fails, for it lists no tools
 		if got, err := os.ReadFile(filepath.Join(dir, "env")); string(got) != c.want {
-			t.Errorf("with %q, scoped %t: got %s (%v), want %s", c.role, c.scoped, got, err, c.want)
+			t.Errorf("with %q: got %s (%v), want %s", c.role, got, err, c.want)
 		}
 	}
 }

@@ -18,11 +18,14 @@ var CLIKinds = map[string]CLIKind{
 			"claude", "-p", "--mcp-config", "{config}", "--strict-mcp-config", "--permission-mode", "dontAsk", "--allowedTools=mcp__seat",
 			"--output-format", "stream-json", "--include-partial-messages", "--verbose",
 		},
-		Env:    []string{"ENABLE_TOOL_SEARCH=false", "CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC=1"}, // the model is shown all tools
+		Env: []string{
+			"ENABLE_TOOL_SEARCH=false", // the model is shown all tools
+			"CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC=1", "CLAUDE_CODE_DISABLE_AUTO_MEMORY=1",
+		},
 		Config: claudeConfig, Says: claudeSays, answerMark: `"type":"result"`,
 		event: claudeEvent, interruptible: true, dollarFlag: "--max-budget-usd", dirFlag: "--add-dir",
 		defaults: []string{
-			"CLAUDE_CODE_DISABLE_FILE_MENTIONS=1", noAutoMemory,
+			"CLAUDE_CODE_DISABLE_FILE_MENTIONS=1",
 			"CLAUDE_CODE_MAX_MCP_DESCRIPTION_LENGTH=65536", // the instructions of all servers are one text, which it would cut at 4,096
 		},
 		forSeat: claudeForSeat, layout: session.Claude, inSession: claudeInSession,

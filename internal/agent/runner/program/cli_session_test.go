@@ -67,7 +67,7 @@ func newSessionSeat(t *testing.T) *sessionSeat {
 	t.Cleanup(func() { <-served })
 	s, seats := &sessionSeat{t: t, blobs: &blob.Store{Broker: store}, retained: true}, t.TempDir()
 	e, _ := execOf(t, "agent-cli", "{url}", "{token}", "list")
-	kind := program.CLIKinds["claude-code"].ForSeat(nil, true)
+	kind := program.CLIKinds["claude-code"].ForSeat(nil)
 	kind.Program = slices.Concat([]string{"sh", "-c", likeClaude, "sh", strings.Join(e.Program, " ")}, kind.Program)
 	s.agent = program.CLI{Exec: e, Kind: kind, Task: "Help.", Gateway: g}
 	s.agent.Folder = subprocess.Folder{Path: filepath.Join(seats, "dev")}

@@ -14,8 +14,17 @@ type Trace struct {
 	Program string   // as configured
 	Stderr  []string // its last lines, shortened; those of stdout too, if they are its answer
 
-	shared bool // it runs other turns too, and goes on
-	remote bool // it is a service
+	shared   bool // it runs other turns too, and goes on
+	remote   bool // it is a service
+	isolated bool
+}
+
+// advice says what to do if the program seems to have failed for its isolation. said is what it wrote beside stderr.
+func (t Trace) advice(said ...string) string {
+	if advice := subprocess.Advice(append(said, t.Stderr...)...); t.isolated && advice != "" {
+		return "; " + advice
+	}
+	return ""
 }
 
 func (t Trace) String() string {
@@ -37,7 +46,7 @@ type FailedError struct {
 }
 
 func (e *FailedError) Error() string {
-	return fmt.Sprintf("%s failed: %s%s", e.Program, e.Why, e.Trace)
+	return fmt.Sprintf("%s failed: %s%s%s", e.Program, e.Why, e.advice(e.Why), e.Trace)
 }
 
 // ExitError: the program ended by itself without a good answer. Code 0 means
@@ -52,7 +61,7 @@ func (e *ExitError) Error() string {
 	if e.Memory > 0 && e.Perhaps {
 		what += fmt.Sprintf("; its role allows each of its processes %d MB of memory, which may have been too little", e.Memory/1e6)
 	}
-	return what + e.String()
+	return what + e.advice() + e.String()
 }
 
 func (e *ExitError) what() string {

@@ -2,22 +2,19 @@ package program
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
 	"github.com/seat-tenure/tenure/internal/agent/runner/session"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
-	"github.com/seat-tenure/tenure/internal/lib/tracing"
 	"github.com/seat-tenure/tenure/internal/mail/preview"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
@@ -36,9 +33,9 @@ var errTimeout = errors.New("the runner's timeout passed")
 // seconds later, everything that is left of it SIGKILL. When a person stops the turn
 // it is the same, after one second.
 //
-// The program inherits the node's working directory and environment, without
-// the TENURE_ variables: they configure the node, and may carry its secrets. One that
-// another user runs inherits neither, see subprocess.User.
+// The program starts in the node's working directory. It never gets the TENURE_ variables: they
+// configure the node, and may carry its secrets. One that is isolated, or that another user runs,
+// gets few of the others, see subprocess.Program.
 //
 // The binary must call subprocess.KeepIfAsked first in main.
 type Exec struct {
@@ -55,8 +52,8 @@ type Exec struct {
 	Dir    string
 	Folder subprocess.Folder // has these folders
 	Limits subprocess.Limits
-	// Hidden is what the program does not see, see subprocess.Confinement; nil: it is not confined.
-	Hidden []string
+	// Isolation decides what the program sees.
+	Isolation isolation.Seat
 	// Network limits what a confined program reaches; nil: nothing does.
 	Network *Egress
 	// Concurrency is how many turns the seat runs at once; 0 means 1. Above 1, a program without Dir works in Folder.
@@ -69,12 +66,14 @@ type Exec struct {
 	env      Env                      // set by Run
 	token    func(text string) string // removes the token of the run; nil: it has none
 	home     subprocess.Home
-	confined *subprocess.Confinement
-	tools    string        // HOST:PORT of the gateway, which the program reaches whatever its Network; "" for none
-	loadFor  time.Duration // tests shorten loadLimit with it
-	owned    bool          // the program has folders of its own
-	maxLine  int           // of its stdout, in bytes; 0 is MaxLine
-	skims    bool          // lines that are too long come as subprocess.Cut with their edges, and end nothing
+	isolated bool
+	agent    isolation.Agent // the zero value unless owned
+	own      []string        // the folders that it can change if it is isolated
+	tools    string          // HOST:PORT of the gateway, which the program reaches whatever its Network; "" for none
+	loadFor  time.Duration   // tests shorten loadLimit with it
+	owned    bool            // the program has folders of its own
+	maxLine  int             // of its stdout, in bytes; 0 is MaxLine
+	skims    bool            // lines that are too long come as subprocess.Cut with their edges, and end nothing
 }
 
 // Env is what a program's environment gets from its role.
@@ -82,8 +81,6 @@ type Env struct {
 	Vars []string                 // NAME=value
 	Hide func(text string) string // removes the role's secrets from what the program writes; nil: it has none
 	User *subprocess.User         // runs the program, in folders of its own; nil: the node's user
-
-	ReadOnly, Frozen []string // complete Exec.Hidden, see subprocess.Confinement
 }
 
 // stdioVariable tells an SDK, as soon as it is imported, that stdin and stdout carry the protocol. It can then divert
@@ -97,8 +94,11 @@ func (e Exec) speaking() Exec {
 }
 
 // Check returns what the program needs and this machine does not have, nil if it has all. It starts nothing.
-func (e Exec) Check(ctx context.Context) error {
-	program := subprocess.Program{Command: e.Program, Dir: e.Dir, Limits: e.Limits}
+func (e Exec) Check(ctx context.Context) error { return e.check(ctx, e.Program) }
+
+// check is Check for the whole command line.
+func (e Exec) check(ctx context.Context, command []string) error {
+	program := subprocess.Program{Command: command, Dir: e.Dir, Limits: e.Limits}
 	if e.Env != nil {
 		env, err := e.Env(ctx)
 		if err != nil {
@@ -109,34 +109,21 @@ func (e Exec) Check(ctx context.Context) error {
 	if e.Network != nil {
 		program.Network = &subprocess.Network{}
 	}
-	if e.Hidden != nil {
-		program.Confined = &subprocess.Confinement{}
+	isolated, err := e.Isolation.Isolates(command, program.User)
+	if isolated {
+		if e.owned {
+			e.agent.Layout = session.LayoutOf(command)
+		}
+		e.Program, e.own = command, []string{e.Dir}
+		program.Confined = e.confinement()
 	}
-	if err := program.Check(); err != nil {
+	if err == nil {
+		err = program.Check()
+	}
+	if err != nil {
 		return &StartError{e.String(), err}
 	}
 	return nil
-}
-
-// settled returns a copy of e with its environment read, and its folders made. Call release once the program has
-// ended, also after an error.
-func (e Exec) settled(ctx context.Context, seat string) (_ Exec, release func(), err error) {
-	release = func() {}
-	if e, err = e.withEnv(ctx); err != nil {
-		return e, release, err
-	}
-	if parent := tracing.TraceParent(ctx); parent != "" {
-		e.env.Vars = append([]string{"TRACEPARENT=" + parent}, e.env.Vars...)
-	}
-	if e.Slots != nil {
-		_, at := e.Slots.obtain(seat, programKey{}, e.Concurrency)
-		e.Folder.Slot, release = at.index, at.release
-		if err := e.noLeftovers(ctx, seat); err != nil {
-			return e, release, err
-		}
-	}
-	e, err = e.withFolders()
-	return e, release, err
 }
 
 // noLeftovers keeps a program from starting beside what an ended one has left (H6). Running ones do not count.
@@ -157,42 +144,6 @@ func (e Exec) withEnv(ctx context.Context) (_ Exec, err error) {
 		}
 	}
 	return e, nil
-}
-
-func (e Exec) withFolders() (_ Exec, err error) {
-	if !e.owned && e.env.User == nil && e.Hidden == nil {
-		apart := e.Concurrency > 1 || e.Sessions
-		if !apart || e.Dir != "" || e.Folder.OneWork || e.Folder.Path == "" {
-			return e, nil
-		}
-		e.Program = withAbsolutePaths(e.Program)
-	}
-	e.Folder.Home = e.Hidden != nil
-	if e.home, err = e.Folder.Open(e.env.User); err != nil {
-		return e, fmt.Errorf("%s %w: %w", e, runner.ErrNotStarted, err)
-	}
-	e.Dir = cmp.Or(e.Dir, e.home.Work)
-	if e.Hidden != nil {
-		e.confined = &subprocess.Confinement{Hidden: e.Hidden, Own: append(e.home.All, e.Dir), ReadOnly: e.env.ReadOnly, Frozen: e.env.Frozen}
-	}
-	e.env.Vars = append(e.home.Env, e.env.Vars...)
-	return e, nil
-}
-
-// withAbsolutePaths makes the arguments that name files in the node's working directory absolute, so that
-// [python3, agent.py] still runs when a higher concurrency or a session gives it another one.
-func withAbsolutePaths(program []string) []string {
-	program = slices.Clone(program)
-	for i := 1; i < len(program); i++ {
-		info, err := os.Stat(program[i])
-		if err != nil || filepath.IsAbs(program[i]) || info.IsDir() && !strings.ContainsAny(program[i], "./") { // such as npm run build
-			continue
-		}
-		if path, err := filepath.Abs(program[i]); err == nil {
-			program[i] = path
-		}
-	}
-	return program
 }
 
 // verdict is how a conversation ended, before it is known how the program did.
@@ -231,7 +182,10 @@ func (e Exec) startWith(ctx context.Context, req runner.Request, stderr func(lin
 		log = log.With(keySeat, req.Seat, keyEpoch, req.Epoch)
 	}
 	program := subprocess.Program{
-		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: subprocess.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, Edges: true, MaxLine: e.maxLine, Expected: true,
+		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Hide: subprocess.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, Edges: true, MaxLine: e.maxLine, Expected: true,
+	}
+	if e.isolated {
+		program.Confined = e.confinement()
 	}
 	if err := e.connect(ctx, &program, req, refused); err != nil {
 		return nil, &StartError{e.String(), err}
@@ -252,7 +206,7 @@ func (e Exec) Run(ctx context.Context, req runner.Request, calls runner.Calls) (
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTimeout)
 	defer cancel()
 
-	e, s, release, err := e.settledInSession(ctx, req.Seat, session.Folder)
+	e, s, release, err := e.settledInSession(ctx, req, session.Folder, nil)
 	defer release()
 	if err != nil {
 		return runner.Reply{}, err
@@ -283,9 +237,14 @@ func (e Exec) conclude(ctx context.Context, t *talk, v verdict) (_ runner.Reply,
 		v = v.byExit(c.Exit())
 	}
 	if v.err != nil {
-		err = t.calls.blame(v.err(Trace{Program: e.String(), Stderr: c.LastWords()}))
+		err = t.calls.blame(v.err(e.trace(c)))
 	}
 	return runner.Reply{JSON: v.reply, Did: v.did}, errors.Join(err, alive)
+}
+
+// trace returns what is known of a program that has ended.
+func (e Exec) trace(c *subprocess.Child) Trace {
+	return Trace{Program: e.String(), Stderr: c.LastWords(), isolated: e.isolated}
 }
 
 func (e Exec) limit() time.Duration {

@@ -20,7 +20,8 @@ import (
 )
 
 // KeptExec is an Exec whose program stays after a done line, and reads the seat's next turn. Unlike other runners it
-// leaves processes behind, which Programs ends. Turns that run at once get a program each, unless Multiplex is set.
+// leaves processes behind, which Programs ends. Unless Multiplex is set, turns that run at once get a program each, and
+// a program only ever sees one memory scope.
 type KeptExec struct {
 	Exec
 	KeepAlive time.Duration // how long the program may be idle
@@ -30,9 +31,6 @@ type KeptExec struct {
 	Recheck time.Duration
 	// Current reports whether the seat's role is still the one that this runner was made for.
 	Current func() bool
-	// Scope names the part of the seat's memory that a turn uses. A program only ever sees one, unless it is
-	// multiplexed.
-	Scope func(runner.Request) string
 	// Multiplex gives all turns of the seat to one program, which tells them apart by their run.
 	Multiplex bool
 	// CancelGrace is how long a multiplexed program may take to end a turn that was cancelled; 0 means two seconds.
@@ -88,7 +86,7 @@ func (k KeptExec) program(ctx context.Context, req runner.Request) (*keptProgram
 	if err != nil {
 		return nil, err
 	}
-	key := programKey{epoch: req.Epoch, scope: k.Scope(req), env: e.env.fingerprint()}
+	key := programKey{epoch: req.Epoch, scope: req.Scope, env: e.env.fingerprint()}
 	wanted := key
 	wanted.unused = k.Programs.diedUnder(req)
 
@@ -107,6 +105,7 @@ func (k KeptExec) program(ctx context.Context, req runner.Request) (*keptProgram
 func (k KeptExec) launch(ctx context.Context, e Exec, req runner.Request, key programKey, at slot) (_ *keptProgram, err error) {
 	defer func() {
 		if err != nil {
+			e.home.Close()
 			at.release()
 		}
 	}()
@@ -115,7 +114,10 @@ func (k KeptExec) launch(ctx context.Context, e Exec, req runner.Request, key pr
 	}
 	e.skims = k.Multiplex // to learn whose line it was
 	e.Folder.Slot, e.Folder.OneWork = at.index, k.Multiplex
-	if e, err = e.withFolders(); err != nil {
+	if k.Concurrency <= 1 { // the programs of other scopes may have the lower slots
+		e.Folder.Slot = 0
+	}
+	if e, err = e.withFolders(key.scope != "", nil); err != nil {
 		return nil, err
 	}
 	p := &keptProgram{

@@ -58,7 +58,7 @@ func keptRunner(t *testing.T, script string, args ...string) *program.KeptExec {
 	e.Program, e.Mark.Started = append([]string{"sh", "-c", script, "sh"}, args...), reusing(t)
 	k := &program.KeptExec{
 		Exec: e, KeepAlive: time.Hour, Programs: &program.Programs{},
-		Current: func() bool { return true }, Scope: func(runner.Request) string { return "" },
+		Current: func() bool { return true },
 	}
 	t.Cleanup(func() { k.Programs.Close(context.WithoutCancel(t.Context())) })
 	return k
@@ -84,7 +84,6 @@ func pinned(t *testing.T, pid int) *witness {
 
 func TestKeptProgramIsReplaced(t *testing.T) {
 	for name, change := range map[string]func(k *program.KeptExec, pid int){
-		"scope": func(k *program.KeptExec, _ int) { k.Scope = func(runner.Request) string { return "sender:ada" } },
 		"secret": func(k *program.KeptExec, _ int) {
 			k.Env = func(context.Context) (program.Env, error) { return program.Env{Vars: []string{"KEY=new"}}, nil }
 		},

@@ -38,7 +38,7 @@ func (k KeptExec) multiplex(ctx context.Context, req runner.Request, first []byt
 	p.refusals.Store(p.exec.refusals(*p.request.Load(), nil))
 	first, files, err := p.exec.withPaths(ctx, req, first)
 	defer files.Remove()
-	t := &sharedTurn{p: p, req: req, route: route, calls: callsOfProgram(req, calls), trace: Trace{Program: k.String(), shared: true}}
+	t := &sharedTurn{p: p, req: req, route: route, calls: callsOfProgram(req, calls), trace: Trace{Program: k.String(), shared: true, isolated: p.exec.isolated}}
 	defer func() { // also when calls panics
 		if t.open {
 			t.cancel(ctx, cmp.Or(k.CancelGrace, defaultCancelGrace))
@@ -141,7 +141,8 @@ func (t *sharedTurn) lost() error {
 	m, exit := t.p.shared, t.p.child.Exit()
 	trace := t.trace
 	if t.req.Baggage.Scope == "" { // else the error, which a colleague may read, could quote another customer's turn
-		trace = Trace{Program: t.trace.Program, Stderr: t.p.child.LastWords()}
+		trace = t.p.exec.trace(t.p.child)
+		trace.Program = t.trace.Program
 	}
 	var err error
 	switch {

@@ -166,10 +166,9 @@ func isRefunded(err error) bool { return errors.As(err, new(*runner.WaitError)) 
 // TestMultiplexRunsAllTurnsInOneProcess: all are in a call at once, with the same call id, and each gets its own result.
 func TestMultiplexRunsAllTurnsInOneProcess(t *testing.T) {
 	k := multiplexRunner(t)
-	k.Scope = func(req runner.Request) string { return req.Events[0].ID }
 	var turns []*heldTurn
 	for i := range 1000 {
-		turns = append(turns, holdTurn(t, k, "writer", fmt.Sprint("mail ", i)))
+		turns = append(turns, holdTurn(t, scopedByMail{k}, "writer", fmt.Sprint("mail ", i)))
 	}
 	for _, h := range turns {
 		if h.pid() != turns[0].pid() {

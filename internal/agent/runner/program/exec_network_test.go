@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/runner/isolation/isolationtest"
 	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
@@ -72,7 +73,7 @@ func limited(t *testing.T, e program.Exec, hosts ...string) program.Exec {
 	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
-	e.Hidden = []string{}
+	e.Isolation = isolated(nodeconfig.Config{})
 	e.Folder = subprocess.Folder{Path: t.TempDir()}
 	e.Network = &program.Egress{Hosts: hosts}
 	return e
@@ -161,11 +162,11 @@ func TestNetworkIsNeverIgnored(t *testing.T) {
 	e.Network = &program.Egress{}
 	_, err := e.Run(t.Context(), runnertest.Request(), &witness{t: t})
 	for _, err := range []error{err, e.Check(t.Context())} {
-		if err == nil || !strings.Contains(err.Error(), "`network` needs `confine: bwrap`") {
+		if err == nil || !strings.Contains(err.Error(), "only a confined program") {
 			t.Errorf("without confine: %v", err)
 		}
 	}
-	e.Hidden = []string{}
+	e.Isolation = isolated(nodeconfig.Config{})
 	dir := t.TempDir()
 	os.WriteFile(dir+"/bwrap", []byte("#!/bin/sh\ncase $* in *--unshare-net*) exit 1;; esac\n"), 0o700)
 	t.Setenv("PATH", dir)

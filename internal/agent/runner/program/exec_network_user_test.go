@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/internal/agent/runner/program"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
@@ -45,7 +46,7 @@ func TestCheckAsksWhetherTheRolesUserCanSetUpItsNetwork(t *testing.T) {
 	}
 	for want, user := range map[string]*subprocess.User{"user agent cannot run this node's own program": {Name: "agent"}, "<nil>": nil} {
 		e := program.Exec{
-			Program: []string{"/bin/sh"}, Hidden: []string{}, Network: &program.Egress{},
+			Program: []string{"/bin/sh"}, Isolation: isolated(nodeconfig.Config{}), Network: &program.Egress{},
 			Env: func(context.Context) (program.Env, error) { return program.Env{User: user}, nil },
 		}
 		if err := e.Check(t.Context()); !strings.Contains(fmt.Sprint(err), want) {

@@ -32,13 +32,15 @@ func TestEachRunningTurnHasItsFolders(t *testing.T) {
 	k := keptRunner(t, "")
 	e, root := k.Exec, t.TempDir()
 	e.Program, e.Folder, e.Slots, e.Concurrency = []string{"sh", "agent.sh"}, subprocess.Folder{Path: root}, k.Programs, 3
+	temporary := map[string]bool{}
 	start := func(suffix string) *heldTurn {
 		t.Helper()
 		var got []string
 		h := holdTurn(t, e, "writer", "mail")
-		if h.args(&got); !slices.Equal(got, []string{filepath.Join(root, "work"+suffix), filepath.Join(root, "tmp"+suffix)}) {
-			t.Errorf("got the folders %v, want work%s and tmp%s", got, suffix, suffix)
+		if h.args(&got); got[0] != filepath.Join(root, "work"+suffix) || temporary[got[1]] {
+			t.Errorf("got the folders %v, want work%s and a new one", got, suffix)
 		}
+		temporary[got[1]] = true
 		return h
 	}
 	first, second, third := start(""), start("-2"), start("-3")
@@ -88,13 +90,13 @@ func together(t *testing.T, r runner.Runner, seat string, mails ...string) (pids
 func TestKeptProgramsArePooledByScope(t *testing.T) {
 	k := keptRunner(t, loop, reportsPid)
 	k.Concurrency, k.Programs.MaxIdle = 3, 1
-	k.Scope = func(req runner.Request) string { return req.Events[0].ID }
-	pids := together(t, k, "writer", "ada", "bob", "eve")
-	if again := together(t, k, "writer", "ada", "bob", "eve"); !slices.Equal(pids, again) || len(slices.Compact(slices.Clone(pids))) != 3 {
+	k.Programs.Limit(2, everySeat, func(string) {})
+	pids := together(t, scopedByMail{k}, "writer", "ada", "bob", "eve")
+	if again := together(t, scopedByMail{k}, "writer", "ada", "bob", "eve"); !slices.Equal(pids, again) || len(slices.Compact(slices.Clone(pids))) != 3 {
 		t.Fatalf("processes %v, then %v", pids, again)
 	}
 	oldest := pinned(t, pids[0])
-	if got := together(t, k, "writer", "kim", "bob", "eve"); slices.Contains(pids, got[0]) || !slices.Equal(got[1:], pids[1:]) {
+	if got := together(t, scopedByMail{k}, "writer", "kim", "bob", "eve"); slices.Contains(pids, got[0]) || !slices.Equal(got[1:], pids[1:]) {
 		t.Errorf("processes %v, then %v for a new scope and two known ones", pids, got)
 	}
 	oldest.allGone(1, 0)
@@ -140,10 +142,9 @@ func TestIdleProgramsMakeRoom(t *testing.T) {
 func TestNewScopeTakesNoPlaceThatIsNotThere(t *testing.T) {
 	k := keptRunner(t, loop, reportsPid)
 	k.Concurrency = 3
-	k.Scope = func(req runner.Request) string { return req.Events[0].ID }
 	k.Programs.Limit(0, everySeat, func(string) {})
-	first := pinned(t, together(t, k, "writer", "ada")[0])
-	together(t, k, "writer", "bob")
+	first := pinned(t, together(t, scopedByMail{k}, "writer", "ada")[0])
+	together(t, scopedByMail{k}, "writer", "bob")
 	first.allGone(1, 0)
 }
 

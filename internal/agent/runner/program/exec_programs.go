@@ -111,7 +111,10 @@ func (ps *Programs) claim(seat string, key programKey, concurrency int) (*keptPr
 	defer ps.mu.Unlock()
 	s := ps.seatOf(seat)
 	p, spare := s.idleWith(key)
-	if grows := s.running < s.reserved || s.running < concurrency && ps.places.spare(); p == nil && !grows {
+	// A program that waits for another scope's next turn stays, as long as the node has room.
+	waits := spare != nil && spare.key.scope != key.scope && spare.retired.Err() == nil
+	wanted := s.running < concurrency || waits
+	if grows := s.running < s.reserved || (wanted && ps.places.spare()); p == nil && !grows {
 		p = spare
 	}
 	if p == nil {
@@ -346,6 +349,7 @@ func (p *keptProgram) end(ctx context.Context, how subprocess.Farewell) error {
 	ps.mu.Unlock()
 	err := endProgram(ctx, p.child, how)
 	p.watcher.Wait()
+	p.exec.home.Close()
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if s.kept = slices.DeleteFunc(s.kept, func(other *keptProgram) bool { return other == p }); s.shared == p {

@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
@@ -307,8 +308,8 @@ func TestExecTellsWhyAProgramDidNotStart(t *testing.T) {
 func TestExecTellsWhatAProgramLacks(t *testing.T) {
 	t.Setenv("PATH", t.TempDir()) // has no bwrap
 	for fix, lacks := range map[string]program.Exec{
-		"bwrap\": executable file not found in $PATH; install bubblewrap on this node, or remove `confine` from the role": {Hidden: []string{}},
-		"its folder /no/such is not there: make it on this node":                                                          {Dir: "/no/such"},
+		"is not installed; mend that on this node, or remove `network` from the role": {Isolation: isolated(nodeconfig.Config{}), Network: &program.Egress{}},
+		"its folder /no/such is not there: make it on this node":                      {Dir: "/no/such"},
 	} {
 		lacks.Program = []string{"/bin/sh"}
 		if err := lacks.Check(t.Context()); err == nil || !strings.HasSuffix(err.Error(), fix) {

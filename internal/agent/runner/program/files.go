@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -70,21 +69,14 @@ func (e Exec) placeFiles(ctx context.Context, req runner.Request) (p placedFiles
 
 // makeFilesDir works through roots, because a program that is running may swap folders for links.
 func (e Exec) makeFilesDir() (dir *os.Root, path string, err error) {
-	parent := e.home.Tmp
-	if parent == "" && filepath.IsAbs(e.Folder.Path) { // the program has no folders of its own
-		parent = e.Folder.Path
-		err = os.MkdirAll(parent, 0o700)
-	}
-	parent = cmp.Or(parent, os.TempDir())
-	above, openErr := os.OpenRoot(filepath.Dir(parent))
-	if err = cmp.Or(openErr, err); openErr == nil {
-		defer func() { _ = above.Close() }()
-	}
-	name := filepath.Join(filepath.Base(parent), filesPrefix+rand.Text())
-	if err == nil {
-		err = above.Mkdir(name, 0o700)
-	}
+	parent := cmp.Or(e.home.Tmp, os.TempDir())
+	above, err := os.OpenRoot(filepath.Dir(parent))
 	if err != nil {
+		return nil, "", err
+	}
+	defer func() { _ = above.Close() }()
+	name := filepath.Join(filepath.Base(parent), filesPrefix+rand.Text())
+	if err := above.Mkdir(name, 0o700); err != nil {
 		return nil, "", err
 	}
 	if dir, err = above.OpenRoot(name); err == nil && e.env.User != nil {
@@ -115,17 +107,6 @@ func fileName(name string) string {
 		}
 		return '_'
 	}, attach.CleanName(name))
-}
-
-// RemovePlacedFiles removes the files that the turns of a killed node left in the folders of its seats. Call it
-// before any turn runs.
-func RemovePlacedFiles(seatsDir string) {
-	for _, pattern := range []string{"*/", "*/tmp*/", "*/user-*/tmp*/"} {
-		found, _ := fs.Glob(os.DirFS(seatsDir), pattern+filesPrefix+"*") // fails for a wrong pattern only
-		for _, path := range found {
-			subprocess.Remove(filepath.Join(seatsDir, path))
-		}
-	}
 }
 
 // turnLine places the request's files, and returns the line that names them. The caller removes them, also after an error.

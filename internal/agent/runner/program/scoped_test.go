@@ -1,46 +1,170 @@
 package program_test
 
 import (
+	"context"
+	"encoding/json"
+	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation/isolationtest"
 	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
-func carriedScope(req runner.Request) string { return req.Baggage.Scope }
+// isolated returns what decides for a role without keys for isolation.
+func isolated(cfg nodeconfig.Config) isolation.Seat {
+	return isolation.Node{Config: cfg, Company: func() company.Company { return company.Company{} }}.Role(company.Role{Handle: "writer"})
+}
 
-func TestACLIAgentKeepsNothingOfATurnWithAScope(t *testing.T) {
+// scopedByMail gives each turn the scope that the id of its mail names.
+type scopedByMail struct{ runner.Runner }
+
+func (s scopedByMail) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
+	req.Scope = req.Events[0].ID
+
+	return s.Runner.Run(ctx, req, calls)
+}
+
+// isolatedShell returns a runner of a shell script with default settings, and the node's data directory.
+func isolatedShell(t *testing.T, script string) (program.Exec, string) {
+	t.Helper()
+	if err := subprocess.CanConfine(nil); err != nil {
+		t.Skip(err)
+	}
+
+	e, _ := execOf(t)
+	data := isolationtest.Dir(t)
+	e.Program = []string{"sh", "-c", script}
+	e.Folder = subprocess.Folder{Path: data + "/seats/writer"}
+	e.Isolation = isolated(nodeconfig.Config{DataDir: data})
+
+	return e, data
+}
+
+func replyIn(t *testing.T, r runner.Runner, scope string) (text string) {
+	t.Helper()
+	req := runnertest.Request()
+	req.Scope = scope
+	reply, err := r.Run(t.Context(), req, &witness{t: t})
+	if err != nil || json.Unmarshal(reply.JSON, &text) != nil {
+		t.Fatalf("in the scope %q: got %s, %v", scope, reply.JSON, err)
+	}
+
+	return text
+}
+
+// leavesMarks answers with the marks that it finds in its three folders, and then adds one to each.
+const leavesMarks = `while read -r turn; do
+	found=$(cat mark "$HOME/mark" "$TMPDIR/mark" 2>/dev/null)
+	printf W >>mark; printf H >>"$HOME/mark"; printf T >>"$TMPDIR/mark"
+	echo "{\"type\":\"done\",\"reply\":\"$found\"}"
+done`
+
+func marksBelow(dir string) []string {
+	found, _ := exec.Command("find", dir, "-name", "mark").Output()
+
+	return strings.Fields(string(found))
+}
+
+func TestATurnWithAScopeFindsNothingAndLeavesNothing(t *testing.T) {
 	t.Parallel()
-	const script = `cat >/dev/null; printf %s "$KEEPS" > "$0/env"`
-	for scope, want := range map[string]string{"": "all", "sender:kim": "nothing"} {
-		agent, dir := scriptedCLI(t, program.CLIKinds["claude-code"], script)
-		agent.Scope, agent.ScopedKind = carriedScope, agent.Kind
-		agent.Kind.Env, agent.ScopedKind.Env = []string{"KEEPS=all"}, []string{"KEEPS=nothing"}
-		req := runnertest.Request()
-		req.Baggage.Scope = scope
-		_, _ = agent.Run(t.Context(), req, &witness{t: t}) // it fails, for it lists no tools
-		if got, err := os.ReadFile(filepath.Join(dir, "env")); string(got) != want {
-			t.Errorf("in the scope %q it keeps %s (%v), want %s", scope, got, err, want)
+	e, data := isolatedShell(t, leavesMarks)
+	e.Concurrency = 2
+
+	for _, scope := range []string{"sender:ann", "sender:ben", "sender:ann"} {
+		if found := replyIn(t, e, scope); found != "" || len(marksBelow(data)) > 0 {
+			t.Errorf("%s found %q, and left %q", scope, found, marksBelow(data))
 		}
+	}
+
+	got := []string{replyIn(t, e, ""), replyIn(t, e, ""), replyIn(t, e, "sender:ann")}
+	if want := []string{"", "WH", ""}; !slices.Equal(got, want) {
+		t.Errorf("two turns without a scope and one with found %q, want %q", got, want)
 	}
 }
 
-func TestAnACPAgentKeepsNothingOfATurnWithAScope(t *testing.T) {
+func TestASeatKeepsAProgramForEachScope(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		scope   string
-		forgets bool
-	}{{}, {scope: "sender:kim"}, {forgets: true}} {
-		agent, req := acpAgent(t, "env GEMINI_CLI_HOME", "say Home:", "tell")
-		agent.Program = append(agent.Program, "gemini")
-		agent.Scope, agent.Forgets, req.Baggage.Scope = carriedScope, c.forgets, c.scope
-		reply, err := agent.Run(t.Context(), req, &witness{t: t})
-		if scratch := strings.Contains(string(reply.JSON), agent.Folder.Path); err != nil || scratch != (c.scope != "" || c.forgets) {
-			t.Errorf("with %+v its home is %s (%v)", c, reply.JSON, err)
-		}
+	e, data := isolatedShell(t, leavesMarks)
+	k := program.KeptExec{Exec: e, KeepAlive: 1 << 50, Programs: &program.Programs{}, Current: func() bool { return true }}
+	k.Programs.Limit(1, everySeat, func(string) {})
+
+	var got []string
+	for _, scope := range []string{"ann", "ben", "ann", "ben", "eve", "ben", "ann"} { // there is room for two
+		got = append(got, replyIn(t, k, scope))
+	}
+	if want := []string{"", "", "HT", "HT", "", "HHTT", ""}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+
+	k.Programs.Close(t.Context())
+	if left := marksBelow(data); len(left) > 0 {
+		t.Errorf("the programs left %q", left)
+	}
+}
+
+func TestAFailureOnAHiddenPathLeadsToItsKey(t *testing.T) {
+	t.Parallel()
+	hidden := filepath.Join(t.TempDir(), "prices")
+	isolationtest.Write(t, filepath.Dir(hidden), map[string]string{"prices": "12"})
+	e, data := isolatedShell(t, `price=$(cat `+hidden+`) && echo "{\"type\":\"done\",\"reply\":\"$price\"}"`)
+
+	_, err := e.Run(t.Context(), runnertest.Request(), &witness{t: t})
+	if !errors.As(err, new(*program.ExitError)) || !strings.Contains(err.Error(), "confine.show") {
+		t.Errorf("got %v", err)
+	}
+
+	e.Isolation = isolated(nodeconfig.Config{DataDir: data, Confine: nodeconfig.ConfineSection{Show: []string{hidden}}})
+	if got := replyIn(t, e, ""); got != "12" {
+		t.Errorf("with confine.show: got %q", got)
+	}
+}
+
+func TestAKnownAgentGetsItsLoginButNoTranscripts(t *testing.T) {
+	home := isolationtest.Dir(t)
+	isolationtest.Write(t, home, map[string]string{
+		".claude/.credentials.json": "login", ".claude/settings.json": "settings", ".claude/projects/p/chat": "chat",
+		"bin/claude": `#!/bin/sh
+cat >/dev/null; cd "$CLAUDE_CONFIG_DIR"
+echo "$(cat .credentials.json settings.json ` + home + `/.claude/projects/p/chat) $ANTHROPIC_API_KEY $OTHER_KEY." >&2
+printf ' renewed' >>.credentials.json; printf ' changed' >>settings.json; mkdir projects; echo words >projects/mark`,
+	})
+	t.Setenv("HOME", home)
+	t.Setenv("ANTHROPIC_API_KEY", "its-own")
+	t.Setenv("OTHER_KEY", "another's")
+	agent, _ := scriptedCLI(t, program.CLIKinds["claude-code"], "")
+	agent.Exec, _ = isolatedShell(t, "")
+	agent.Kind.Program = []string{home + "/bin/claude"}
+
+	_, err := agent.Run(t.Context(), runnertest.Request(), &witness{t: t}) // it fails, for it lists no tools
+	if err == nil || !strings.Contains(err.Error(), "loginsettings its-own .") {
+		t.Errorf("got %v", err)
+	}
+
+	login, _ := os.ReadFile(home + "/.claude/.credentials.json")
+	settings, _ := os.ReadFile(home + "/.claude/settings.json")
+	left := append(marksBelow(home), marksBelow(agent.Folder.Path)...)
+	if string(login) != "login renewed" || string(settings) != "settings" || len(left) > 0 {
+		t.Errorf("it left the login %q, the settings %q, and %q", login, settings, left)
+	}
+}
+
+func TestAnACPAgentKeepsNothingWithoutASession(t *testing.T) {
+	t.Parallel()
+	agent, req := acpAgent(t, "env GEMINI_CLI_HOME", "say Home:", "tell")
+	agent.Program = append(agent.Program, "gemini")
+	reply, err := agent.Run(t.Context(), req, &witness{t: t})
+	if left, _ := os.ReadDir(agent.Folder.Path + "/runs"); err != nil || len(left) > 0 || !strings.Contains(string(reply.JSON), agent.Folder.Path+"/runs/") {
+		t.Errorf("its home is %s (%v), and it left %v", reply.JSON, err, left)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -99,18 +98,33 @@ func recap(episodes []events.EpisodeRecorded) string {
 }
 
 // settledInSession is settled for an agent that can keep a session. If the turn has one, it is restored, and the
-// program gets its folders. Else s is nil.
-func (e Exec) settledInSession(ctx context.Context, seat string, layout session.Layout) (_ Exec, s *session.Session, release func(), err error) {
+// program gets its folders. Else s is nil. A known agent always gets a state folder that is not its usual one, where it
+// would keep each chat for other turns to find, and beyond an erasure.
+func (e Exec) settledInSession(ctx context.Context, req runner.Request, layout session.Layout, agent []string) (_ Exec, s *session.Session, release func(), err error) {
 	dir := e.Dir
-	e, release, err = e.settled(ctx, seat)
-	s = session.From(ctx)
-	if s == nil && e.Sessions && layout.Agent == session.Folder.Agent { // as in a reflection; the next run empties that folder
-		e.Dir = e.home.Tmp
-	}
-	if err != nil || s == nil || layout.Agent == "" {
+	if e, release, err = e.settled(ctx, req, agent); err != nil {
 		return e, nil, release, err
 	}
-	site := session.Site{Layout: layout, Root: filepath.Dir(e.home.Work), Dir: dir, User: e.env.User, Env: e.environ(), Hide: e.env.Hide}
+
+	if s = session.From(ctx); layout.Agent == "" {
+		s = nil
+	}
+	if known := e.agent.Layout; known.Var != "" && (s == nil || layout.Var == "") {
+		vars, err := known.Scratch(e.home.Tmp, e.agent.Usual, e.env.User)
+		if err != nil {
+			return e, nil, release, &StartError{e.String(), err}
+		}
+		e.env.Vars = slices.Concat(e.env.Vars, vars)
+	}
+	if s == nil {
+		if e.Sessions && layout.Agent == session.Folder.Agent { // as in a reflection
+			e.Dir = e.home.Tmp
+		}
+
+		return e, nil, release, nil
+	}
+
+	site := session.Site{Layout: layout, Root: e.Folder.Root(e.env.User), Dir: dir, User: e.env.User, Env: e.environ(), Hide: e.env.Hide}
 	switch err := s.Open(ctx, site); {
 	case errors.Is(err, session.ErrSuperseded):
 		return e, nil, release, fmt.Errorf("%s %w: %w: %w", e, runner.ErrNotStarted, runner.ErrFenced, err)
@@ -120,16 +134,21 @@ func (e Exec) settledInSession(ctx context.Context, seat string, layout session.
 		return e, nil, release, fmt.Errorf("%s %w: restore its session: %w", e, runner.ErrNotStarted, err)
 	}
 	e.Dir, e.env.Vars = s.Dir(), slices.Concat(e.env.Vars, s.Env())
-	if e.confined != nil { // without the seat's working folder, which all conversations would share
-		shared := slices.DeleteFunc(slices.Clone(e.confined.Own), func(own string) bool { return own == e.home.Work })
-		e.confined.Own = append(shared, s.State(), s.Dir())
+	home := e.home.Home
+	if req.Scope != "" && home != "" { // an agent that is not known keeps its session there
+		home = s.Home()
+		e.env.Vars[slices.Index(e.env.Vars, "HOME="+e.home.Home)] = "HOME=" + home
 	}
+	e.own = []string{e.home.Tmp, home, s.State(), s.Dir()}
 	return e, s, release, nil
 }
 
-// environ returns the environment of a settled program, as far as it can name its folders and keys.
+// environ returns the environment of a settled program, as far as it can name its usual folders and its keys.
 func (e Exec) environ() []string {
-	if e.env.User != nil || e.confined != nil {
+	switch {
+	case e.agent.Usual != nil:
+		return e.agent.Usual
+	case e.env.User != nil || e.isolated:
 		return e.env.Vars
 	}
 	return append(os.Environ(), e.env.Vars...)

@@ -22,6 +22,12 @@ type Layout struct {
 	// Link has the logins and settings, which are linked from the usual folder and never stored. One that begins with
 	// "../" lies beside that folder while Var is not set.
 	Link []string
+	// Renews has those of Link that the agent writes to when it renews its login. It only reads the others.
+	Renews []string
+	// Inherits has the beginnings of the variables that it gets of the node's, although it is isolated.
+	Inherits []string
+	// Mounts says that its own sandbox needs bubblewrap.
+	Mounts bool
 	// Login is a variable that gets the value that Var had, so that the agent renews its login in the usual place.
 	Login string
 	Env   []string
@@ -35,13 +41,15 @@ var Folder = Layout{Agent: "folder"}
 var (
 	Claude = Layout{
 		Agent: "claude", Var: "CLAUDE_CONFIG_DIR", Usual: ".claude", Login: "CLAUDE_SECURESTORAGE_CONFIG_DIR",
-		Keep: []string{"projects", "tasks", "todos", "plans"},
-		Link: []string{".credentials.json", "../.claude.json", "settings.json", "CLAUDE.md", "agents", "commands", "output-styles", "plugins", "rules", "skills"},
-		Env:  []string{"CLAUDE_CODE_PROJECT_DIR_NAME=session"}, // else that name is made from the working folder's path
+		Keep:   []string{"projects", "tasks", "todos", "plans"},
+		Link:   []string{".credentials.json", "../.claude.json", "settings.json", "CLAUDE.md", "agents", "commands", "output-styles", "plugins", "rules", "skills"},
+		Renews: []string{".credentials.json"}, Inherits: []string{"ANTHROPIC_", "CLAUDE_", "DISABLE_", "API_TIMEOUT_MS"},
+		Env: []string{"CLAUDE_CODE_PROJECT_DIR_NAME=session"}, // else that name is made from the working folder's path
 	}
 	Codex = Layout{
 		Agent: "codex", Var: "CODEX_HOME", Usual: ".codex", Keep: []string{"sessions"},
-		Link: []string{"auth.json", ".credentials.json", ".env", "config.toml", "AGENTS.md", "AGENTS.override.md", "hooks.json", "rules", "skills"},
+		Link:   []string{"auth.json", ".credentials.json", ".env", "config.toml", "AGENTS.md", "AGENTS.override.md", "hooks.json", "rules", "skills"},
+		Renews: []string{"auth.json", ".credentials.json"}, Inherits: []string{"CODEX_", "OPENAI_"}, Mounts: true,
 	}
 	Gemini = Layout{
 		Agent: "gemini", Var: "GEMINI_CLI_HOME", Keep: []string{".gemini/tmp/*/chats"},
@@ -49,10 +57,13 @@ var (
 			".gemini/oauth_creds.json", ".gemini/google_accounts.json", ".gemini/gemini-credentials.json", ".gemini/.env", ".gemini/settings.json",
 			".gemini/trustedFolders.json", ".gemini/commands", ".gemini/extensions", ".gemini/policies", ".gemini/skills",
 		},
+		Renews:   []string{".gemini/oauth_creds.json", ".gemini/google_accounts.json", ".gemini/gemini-credentials.json"},
+		Inherits: []string{"GEMINI_", "GOOGLE_API_KEY", "GOOGLE_GENAI_", "GOOGLE_GEMINI_", "GOOGLE_CLOUD_"},
 	}
 	OpenCode = Layout{
 		Agent: "opencode", Var: "XDG_DATA_HOME", Usual: ".local/share", Keep: []string{"opencode"},
 		Link: []string{"opencode/auth.json", "opencode/mcp-auth.json"}, Local: true,
+		Renews: []string{"opencode/auth.json", "opencode/mcp-auth.json"}, Inherits: []string{"OPENCODE_"},
 	}
 )
 
@@ -88,6 +99,36 @@ func (l Layout) Scratch(dir string, env []string, user *subprocess.User) ([]stri
 		return nil, err
 	}
 	return l.vars(filepath.Join(dir, stateDir), env), t.resetState(l.links(env))
+}
+
+// Inherited returns the agent's own variables among those of an environment.
+func (l Layout) Inherited(env []string) []string {
+	return slices.DeleteFunc(slices.Clone(env), func(v string) bool {
+		return !slices.ContainsFunc(l.Inherits, func(prefix string) bool { return strings.HasPrefix(v, prefix) })
+	})
+}
+
+// AwayFromHome returns an environment for Scratch and Site that names the same usual folder as env, for an agent that runs
+// with another HOME.
+func (l Layout) AwayFromHome(env []string) []string {
+	if l.Login == "" || lookup(env, l.Login) != "" || lookup(env, l.Var) != "" {
+		return env
+	}
+
+	return append(slices.Clip(env), l.Login+"="+filepath.Join(lookup(env, "HOME"), l.Usual))
+}
+
+// Usuals returns the files of its usual folder that an agent with that environment uses: those that it may change, and the others.
+func (l Layout) Usuals(env []string) (logins, settings []string) {
+	for name, target := range l.links(env) {
+		if slices.Contains(l.Renews, name) {
+			logins = append(logins, target)
+		} else {
+			settings = append(settings, target)
+		}
+	}
+
+	return logins, settings
 }
 
 // keeps reports whether a file of the state folder belongs to the session.

@@ -106,6 +106,9 @@ func (s *Session) Dir() string {
 // State returns the agent's state folder.
 func (s *Session) State() string { return filepath.Join(s.folder, stateDir) }
 
+// Home returns a HOME for the conversation. It is not stored, and goes when the session does.
+func (s *Session) Home() string { return filepath.Join(s.folder, homeDir) }
+
 // Env returns the variables that make the agent use the state folder.
 func (s *Session) Env() []string { return s.site.Layout.vars(s.State(), s.site.Env) }
 

@@ -17,10 +17,11 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
-// What a conversation's folder holds. The agent owns the first two, and the node the rest.
+// What a conversation's folder holds. The agent owns the first three, and the node the rest.
 const (
 	stateDir    = "state"
 	workDir     = "work"
+	homeDir     = "home"    // stays on this node
 	savedDir    = "saved"   // copies of the state that stay on this node
 	groupFile   = "group"   // names the conversation
 	unsavedFile = "unsaved" // a head that the broker did not take

@@ -109,5 +109,5 @@ func (s *server) hangs(ctx context.Context, l *link) bool {
 // endProgram ends the program, and returns what it wrote to stderr as the end of an error message.
 func (l *link) endProgram(ctx context.Context) (stderr string, err error) {
 	err = l.proc.End(ctx, subprocess.Farewell{Polite: true})
-	return shorten.LastWords(l.proc.LastWords()), err
+	return l.proc.Advice() + shorten.LastWords(l.proc.LastWords()), err
 }

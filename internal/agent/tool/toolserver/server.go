@@ -129,7 +129,12 @@ func (s *server) connect(ctx context.Context) (err error) {
 }
 
 func (s *server) spawn(ctx context.Context) (*subprocess.Child, error) {
-	proc, err := s.program.Start()
+	program := s.program
+	if s.Confine != nil {
+		program.Confined = s.Confine()
+	}
+
+	proc, err := program.Start()
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,7 @@ func (s *Servers) startThese(ctx context.Context, handle string, epoch uint64, s
 		srv.failed = func() { s.signal(handle, func(p *signals) { p.check = true }) }
 		srv.checked = func(ctx context.Context, err error) { s.report(ctx, handle, spec, err) }
 		srv.program = subprocess.Program{
-			Command: spec.Command, Dir: spec.Dir, Env: spec.Env, User: spec.User, Limits: spec.Limits, Confined: spec.Confined,
+			Command: spec.Command, Dir: spec.Dir, Env: spec.Env, User: spec.User, Limits: spec.Limits,
 			Mark: s.mark, Of: owner(handle), Epoch: epoch, Log: srv.log, Hide: srv.hide, Skims: true, MaxLine: mcpclient.MaxMessage,
 		}
 		if s.Wrote != nil {

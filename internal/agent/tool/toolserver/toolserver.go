@@ -51,21 +51,23 @@ const (
 
 // Spec describes one server of a seat.
 type Spec struct {
-	Name     string
-	Command  []string                 // of a program; nil for a server at URL
-	Dir      string                   // where the program works
-	User     *subprocess.User         // runs it; nil: the node's user
-	Env      []string                 // of the program, beside the node's
-	Limits   subprocess.Limits        // of the program and all that it starts
-	Confined *subprocess.Confinement  // what the program does not see; nil: it sees all that its user may
-	URL      string                   //
-	Headers  map[string]string        // of requests to URL
-	Timeout  time.Duration            // of a call; 0 is five minutes
-	Result   int                      // bytes of a result that are passed on; 0 is 1 MiB
-	Calls    int                      // at once; 0 for any number
-	Here     bool                     // what its tools change stays on this machine
-	Reads    []string                 // tools that change nothing, although the server does not declare it
-	Hide     func(text string) string // removes the secrets from what the server says; nil: it has none
+	Name    string
+	Command []string          // of a program; nil for a server at URL
+	Dir     string            // where the program works
+	User    *subprocess.User  // runs it; nil: the node's user
+	Env     []string          // of the program, beside the node's
+	Limits  subprocess.Limits // of the program and all that it starts
+	// Confine returns what the program sees, at each of its starts; nil: it sees all that its user may.
+	Confine func() *subprocess.Confinement
+	Own     []string                 // the folders that it can then change
+	URL     string                   //
+	Headers map[string]string        // of requests to URL
+	Timeout time.Duration            // of a call; 0 is five minutes
+	Result  int                      // bytes of a result that are passed on; 0 is 1 MiB
+	Calls   int                      // at once; 0 for any number
+	Here    bool                     // what its tools change stays on this machine
+	Reads   []string                 // tools that change nothing, although the server does not declare it
+	Hide    func(text string) string // removes the secrets from what the server says; nil: it has none
 
 	StartTimeout time.Duration      // to start and list the tools; 0 is 45 seconds
 	Tools        []string           // names of the tools to offer, in which * is any text; none: all
@@ -86,7 +88,8 @@ type ClientCredentials struct {
 // equal reports whether both are the same servers, with the same secrets.
 func equal(a, b []Spec) bool {
 	return slices.EqualFunc(a, b, func(a, b Spec) bool {
-		a.Hide, b.Hide = nil, nil // it follows from the secrets
+		a.Hide, b.Hide = nil, nil       // it follows from the secrets
+		a.Confine, b.Confine = nil, nil // and this from Command and Own
 		return reflect.DeepEqual(a, b)
 	})
 }

@@ -1,0 +1,151 @@
+package isolation
+
+import (
+	"cmp"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
+)
+
+// account is what isolation needs to know of the node's user.
+type account struct {
+	home  string   // what ~ stands for; "" if the user has none
+	homes []string // by $HOME and by /etc/passwd, without links; never the root
+}
+
+var listedHome = sync.OnceValue(func() string {
+	if u, err := user.LookupId(strconv.Itoa(os.Geteuid())); err == nil { // a container's user often has no entry
+		return u.HomeDir
+	}
+
+	return ""
+})
+
+func thisUser() account {
+	a := account{home: cmp.Or(os.Getenv("HOME"), listedHome())}
+	for _, dir := range []string{a.home, listedHome()} {
+		if target := resolved(dir); target != "" && target != "/" {
+			a.homes = append(a.homes, target)
+		}
+	}
+
+	return a
+}
+
+// expand replaces the ~/ of paths. It leaves out those that have one if there is no home folder.
+func (a account) expand(entries []string) (paths []string) {
+	for _, entry := range entries {
+		if rest, inHome := strings.CutPrefix(entry, "~/"); !inHome {
+			paths = append(paths, entry)
+		} else if a.home != "" {
+			paths = append(paths, a.home+"/"+rest)
+		}
+	}
+
+	return paths
+}
+
+// toolchains are the folders in which installers keep compilers and interpreters, and no credentials.
+var toolchains = []string{
+	"~/.nvm/versions", "~/.local/share/fnm", "~/.volta", "~/.bun/bin", "~/.deno/bin", "~/.local/share/pnpm",
+	"~/.pyenv", "~/.local/share/uv/python", "~/.local/share/uv/tools", "~/.local/share/pipx", "~/.local/pipx", "~/.local/lib",
+	"~/.rustup", "~/.rbenv", "~/.sdkman/candidates", "~/.asdf", "~/.tool-versions", "~/.local/share/mise", "~/.local/share/claude", "~/sdk",
+}
+
+// toolchainVariables lead a tool to its folder, which it would look for in the program's new HOME. Each is set if the
+// second path exists.
+var toolchainVariables = []struct{ name, dir, proof string }{
+	{"PYTHONUSERBASE", "~/.local", "~/.local/lib"},
+	{"RUSTUP_HOME", "~/.rustup", "~/.rustup"},
+	{"VOLTA_HOME", "~/.volta", "~/.volta"},
+	{"ASDF_DATA_DIR", "~/.asdf", "~/.asdf"},
+	{"MISE_DATA_DIR", "~/.local/share/mise", "~/.local/share/mise"},
+}
+
+// certificates are the variables that name what a program must read to trust a server.
+var certificates = []string{"SSL_CERT_FILE", "SSL_CERT_DIR", "NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "GIT_SSL_CAINFO", "PIP_CERT"}
+
+// toolchains returns what every program can read: the toolchains, the certificates, and the folders on PATH with what
+// their programs load.
+func (a account) toolchains(changeable []string) []string {
+	paths := a.expand(toolchains)
+	for _, name := range certificates {
+		paths = append(paths, absolute([]string{os.Getenv(name)})...)
+	}
+	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {
+		if filepath.IsAbs(dir) { // any other means a folder of the program, not of the node
+			paths = append(append(paths, dir), installation(dir, changeable)...)
+		}
+	}
+
+	return paths
+}
+
+// installation returns what the programs in a folder load: their virtual environment, or else the lib beside their bin.
+func installation(bin string, changeable []string) []string {
+	prefix := filepath.Dir(filepath.Clean(bin))
+	switch {
+	case filepath.Base(bin) != "bin" || prefix == filepath.Clean(os.Getenv("HOME")) || inAny(resolved(prefix), changeable):
+		return nil
+	case isFile(prefix+"/pyvenv.cfg") || isFile(prefix+"/conda-meta/history"):
+		return []string{prefix}
+	}
+
+	return []string{prefix + "/lib"}
+}
+
+// javaScript matches the files for which Node.js looks for packages in the folders above.
+var javaScript = lazy.Regexp(`\.[cm]?[jt]sx?$`)
+
+// namedByCommand returns the files that a command names, with what they load. An argument counts only if it is a whole
+// path, alone or as in --flag=path: a path inside a script is what the program wants, not what the operator gave it.
+func namedByCommand(command []string, inWorkdir bool, changeable []string) (paths []string) {
+	for i, word := range command {
+		if i == 0 {
+			word, _ = exec.LookPath(word)
+		} else if _, value, ok := strings.Cut(word, "="); ok && strings.HasPrefix(word, "-") {
+			word = value
+		}
+		if i > 0 && !inWorkdir && !filepath.IsAbs(word) {
+			continue
+		}
+
+		for _, path := range absolute([]string{word}) {
+			paths = append(paths, withImports(path, changeable)...)
+			if !inAny(resolved(path), changeable) && isFile(path) {
+				paths = append(paths, withImports(subprocess.Interpreter(path), changeable)...)
+			}
+		}
+	}
+
+	return paths
+}
+
+// withImports returns a path if something is there, and the virtual environment or node_modules that it uses.
+func withImports(path string, changeable []string) []string {
+	target, links := subprocess.Resolve(path)
+	if path == "" || target == "" || linkedIn(path, changeable) {
+		return nil
+	}
+
+	paths := []string{path}
+	for _, at := range append(links, target) {
+		paths = append(paths, installation(filepath.Dir(at), changeable)...)
+		if above, _, found := strings.Cut(at, "/node_modules/"); found {
+			paths = append(paths, above+"/node_modules")
+		}
+	}
+	for dir := filepath.Dir(target); javaScript.MatchString(target) && dir != "/"; dir = filepath.Dir(dir) {
+		paths = append(paths, dir+"/node_modules", dir+"/package.json")
+	}
+
+	return slices.DeleteFunc(paths, func(path string) bool { return resolved(path) == "" })
+}

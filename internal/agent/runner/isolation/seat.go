@@ -1,0 +1,183 @@
+package isolation
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
+)
+
+// Node has the facts of a node that decide what its programs see.
+type Node struct {
+	Config      nodeconfig.Config
+	CompanyFile string                 // "" for none
+	Company     func() company.Company // in force
+}
+
+// Seat decides for the programs of one seat. The zero value isolates none.
+type Seat struct {
+	node   *Node
+	handle string
+	// always: the role itself asks for isolation, so no node can make an exception.
+	always bool
+	// apart: the role has `user` or `confine`, so its programs borrow nothing from the node's user.
+	apart bool
+}
+
+// Role returns what decides for the agent and the servers of a role.
+func (n Node) Role(r company.Role) Seat {
+	return Seat{node: &n, handle: r.Handle, always: r.Confine || r.Network != nil, apart: r.Confine || r.User != ""}
+}
+
+// Sandbox returns what decides for a seat's local sandbox. One that gets its model or repository through the node has no
+// use for the user's login, and must not have it.
+func (n Node) Sandbox(handle string, s events.SandboxSpec) Seat {
+	proxied := s.Model != nil || s.Repository != nil
+
+	return Seat{node: &n, handle: handle, always: s.Confine || s.Network != nil, apart: s.Confine || s.User != "" || proxied}
+}
+
+// Apart reports whether the seat's programs get neither the login nor the variables of the node's user, and work in
+// folders of their own.
+func (s Seat) Apart() bool { return s.apart }
+
+// Isolates reports whether a program is confined. user runs it, nil for the node's. If it should be confined and
+// cannot, the error names the ways out.
+func (s Seat) Isolates(command []string, user *subprocess.User) (bool, error) {
+	if s.node == nil || (!s.always && excepts(s.node.Config, s.handle)) {
+		return false, nil
+	}
+
+	err := subprocess.CanConfine(user)
+	switch {
+	case err == nil:
+		return true, nil
+	case s.always:
+		return false, fmt.Errorf("%w; a role with `network` or `confine` needs a node that can", err)
+	case user != nil, isDemo(command):
+		return false, nil
+	}
+
+	return false, fmt.Errorf("%w; %s", err, WaysOut)
+}
+
+// WaysOut says how a node that cannot isolate programs can run them.
+const WaysOut = "give the role a `user`, or name its handle in confine.except of the node file (tenure dev: --confine-except), " +
+	"which leaves its programs all rights of the node's user"
+
+func excepts(c nodeconfig.Config, handle string) bool {
+	return slices.Contains(c.Confine.Except, handle) || slices.Contains(c.Confine.Except, nodeconfig.AllSeats)
+}
+
+// isDemo reports whether the program is one of the demo's, which only follow their script.
+func isDemo(command []string) bool {
+	return len(command) > 1 && command[0] == subprocess.Itself && (command[1] == "demo-agent" || command[1] == "demo-press")
+}
+
+// Program is what a confinement must know of a program.
+type Program struct {
+	Command []string
+	Also    []string // another command that runs in the same confinement
+	Own     []string // the folders that it can change
+	Read    []string // further paths that it can read; ~/ is the home folder of the node's user
+	// Logins and Settings are files of a known agent's usual folder. It can change the first, and read the second.
+	Logins, Settings []string
+	Mounts           bool // see subprocess.Confinement
+	// InWorkdir: it starts in the node's working directory, so its relative arguments name files there.
+	InWorkdir bool
+	// Published: what it prints is shown to strangers, so it does not see the node's working directory.
+	Published bool
+}
+
+// Confine returns what a program of the seat sees. Call it at each start, since it looks at the machine.
+func (s Seat) Confine(p Program) *subprocess.Confinement {
+	n, here := s.node, thisUser()
+	dirs := roleDirs(n.Company())
+	// A program could put a link in a folder that it can change, and so choose what the next one is shown.
+	changeable := append(slices.Clone(dirs), resolved(n.Config.DataDir))
+	named := append(namedByCommand(p.Command, p.InWorkdir, changeable), namedByCommand(p.Also, false, changeable)...)
+	shown := slices.Concat(named, here.toolchains(changeable), here.expand(p.Read), absolute(n.Config.Confine.Show))
+
+	c := &subprocess.Confinement{
+		Hidden: Hidden(n.Config), ReadOnly: ReadOnly(n.Config, n.CompanyFile), Own: slices.Clone(p.Own), Mounts: p.Mounts,
+		Private: append(here.homes, os.TempDir()), Shown: slices.DeleteFunc(shown, func(path string) bool { return linkedIn(path, changeable) }),
+	}
+	c.Frozen = Frozen(c.Hidden, dirs)
+	if dir := workdir(); p.Published {
+		c.Private = append(c.Private, dir)
+	} else if !slices.Contains(here.homes, dir) {
+		showWorkdir(c, dir, named, dirs)
+	}
+
+	for _, path := range slices.Concat(p.Logins, p.Settings) {
+		if linkedIn(path, changeable) || inAny(resolved(path), absolute(n.Config.Confine.Hide)) {
+			continue
+		}
+		c.Own = append(c.Own, path)
+		if slices.Contains(p.Settings, path) {
+			c.ReadOnly = append(c.ReadOnly, path)
+		}
+	}
+
+	return c
+}
+
+// showWorkdir shows the node's working directory, without the entries that only their owner may read: backups, exports
+// and the folders of `tenure init` are like that. Such an entry shows whole if the command names something in it.
+func showWorkdir(c *subprocess.Confinement, dir string, named, roleDirs []string) {
+	c.Shown = append(c.Shown, dir)
+	if dir != "/" && !inAny(dir, roleDirs) { // a backup may be written while the program runs
+		c.Frozen = append(c.Frozen, dir)
+	}
+
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		const groupOrOthersRead = 0o044
+		info, err := e.Info()
+		if err != nil || info.Mode()&groupOrOthersRead != 0 {
+			continue
+		}
+
+		path := filepath.Join(dir, e.Name())
+		isBelow := func(other string) bool { return within(other, path) || within(resolved(other), path) }
+		switch {
+		case slices.ContainsFunc(named, isBelow):
+		case slices.ContainsFunc(slices.Concat(c.Shown, c.Own), func(other string) bool { return resolved(other) == path }):
+		case e.IsDir() && slices.ContainsFunc(c.Shown, isBelow):
+			c.Private = append(c.Private, path)
+		default:
+			c.Hidden = append(c.Hidden, path)
+		}
+	}
+}
+
+// roleDirs returns the dirs of the company's roles, without links.
+func roleDirs(c company.Company) (dirs []string) {
+	for i := range c.Roles {
+		if dir := resolved(c.Roles[i].Dir); dir != "" && !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+
+	return dirs
+}
+
+// linkedIn reports whether a path leads through a link that lies in one of the folders.
+func linkedIn(path string, dirs []string) bool {
+	_, links := subprocess.Resolve(path)
+
+	return slices.ContainsFunc(links, func(link string) bool { return inAny(link, dirs) })
+}
+
+// inAny reports whether a path without links is one of the folders, or below one.
+func inAny(path string, dirs []string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool {
+		dir = resolved(dir)
+		return dir != "" && within(path, dir)
+	})
+}

@@ -1,0 +1,44 @@
+package subprocess
+
+import (
+	"slices"
+
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
+)
+
+// These match how the system, shells and common interpreters say that a file is out of reach, or a variable is not set.
+var (
+	missingFile = lazy.Regexp(`(?i)no such file|: not found|command not found|executable file not found|ENOENT|MODULE_NOT_FOUND|` +
+		`no module named|cannot find (module|package|GOROOT)|cannot load such file|can(no|')t (open|locate|create)|unable to (open|access)|` +
+		`permission denied|read-?only (file system|database)|EACCES|EROFS|FileNotFound`)
+	missingVariable = lazy.Regexp(`KeyError: '[A-Z][A-Z0-9_]+'|[A-Z]_(KEY|TOKEN)\b|(?i:environment variable|unbound variable|parameter not set)`)
+)
+
+// FileAdvice is for a confined program that misses a file.
+const FileAdvice = "the program is isolated: if it needs a file that the node hides, add that path to confine.show in the node file " +
+	"(tenure dev: --confine-show); it can write only to $TMPDIR, $HOME and the role's dir"
+
+const variableAdvice = "the program is isolated, and gets few of the node's variables: pass others with the role's env and secrets"
+
+// Advice returns what to do about a confined program that has failed with this output, "" if its confinement does not
+// seem to be the cause.
+func Advice(output ...string) string {
+	switch {
+	case slices.ContainsFunc(output, missingFile.MatchString):
+		return FileAdvice
+	case slices.ContainsFunc(output, missingVariable.MatchString):
+		return variableAdvice
+	}
+
+	return ""
+}
+
+// Advice returns what to do if the program seems to have failed for its confinement, as a part of an error that begins with
+// a semicolon, or "". said is what it wrote beside stderr. Call it after End.
+func (c *Child) Advice(said ...string) string {
+	if advice := Advice(slices.Concat(said, c.LastWords())...); c.confined && advice != "" {
+		return "; " + advice
+	}
+
+	return ""
+}
