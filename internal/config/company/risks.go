@@ -32,12 +32,6 @@ func (c Company) Risks() []Risk {
 	return slices.Concat(risks, c.colleagueRisks(), c.ruleRisks())
 }
 
-// KeepsServersApart reports whether the role is isolated and has a program that could otherwise reach its servers.
-// A confined sandbox cannot: it has folders and processes of its own.
-func (r Role) KeepsServersApart() bool {
-	return r.Confine && len(r.program()) > 0 || r.User != "" && r.runsAgent()
-}
-
 // UsesSeatDir reports whether the server is given the seat's folder.
 func (s ToolServer) UsesSeatDir() bool {
 	return slices.ContainsFunc(slices.AppendSeq(slices.Clone(s.Command), maps.Values(s.Env)), func(text string) bool { return strings.Contains(text, SeatDir) })
@@ -45,20 +39,6 @@ func (s ToolServer) UsesSeatDir() bool {
 
 func (s ToolServer) hasSecretEnv() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(s.Env)), secretPattern.MatchString)
-}
-
-// runsAgent reports whether the role has a program on the node that may do whatever its mail says.
-func (r Role) runsAgent() bool { return len(r.program()) > 0 || r.Sandbox != nil && r.Sandbox.Local() }
-
-func (r Role) isolated() bool { return r.User != "" || r.Confine }
-
-// RunsUnisolated reports whether the role's agent or local sandbox has all rights of the node's user. The demo's agents
-// do not count, since they only follow their script.
-func (r Role) RunsUnisolated() bool {
-	program := r.program()
-	onlyDemo := r.Sandbox == nil && len(program) > 1 && program[0] == "tenure" && program[1] == "demo-agent"
-
-	return r.runsAgent() && !r.isolated() && !onlyDemo
 }
 
 // serverRisks returns how the role's stdio servers could expose their secrets to its agent.
