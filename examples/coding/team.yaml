@@ -16,7 +16,6 @@ roles:
         If you cannot go on without an answer, write your whole question into the file that the variable
         JOB_QUESTION_FILE names, and stop.
     concurrency: 4
-    confine: strict
     network: [packages.example]
     price: {input: 3, cached: 0.3, output: 15}
     budget: {usd: {day: 50}}

@@ -148,7 +148,6 @@ roles:
     memory: {scope: conversation}
     seat_tools: [add_task, claim_task, get_task, update_task, run_sandbox, withdraw] # no issue can have it write shared pages
     supervisor: ada
-    confine: bwrap # or the coder could read the node's token, and approve refunds with it
     network: [github.com, registry.npmjs.org] # the repository, and what the tests download
     secrets: {repository: repository-url}
     sandbox:

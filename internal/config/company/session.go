@@ -64,19 +64,8 @@ func (r *Role) checkFolders(fields strictyaml.Map) {
 		return
 	}
 
-	var steps []string
 	if r.Dir != "" {
-		steps = append(steps, "remove dir")
-	}
-	if r.Runner.Exec.KeepAlive > 0 {
-		steps = append(steps, "remove keep_alive")
-	}
-	if r.Runner.SessionSize == 0 {
-		steps = append(steps, "write session: conversation into runner")
-	}
-
-	if len(steps) > 0 {
-		memory.Warn("the customers of "+r.Handle+" have separate memories but share working folders, so a turn can find another customer's files",
-			"if its program writes files, "+strings.Join(steps, " and "))
+		memory.Warn("the customers of "+r.Handle+" have separate memories but share its dir, so a turn can find another customer's files",
+			"if its program writes files, remove dir")
 	}
 }

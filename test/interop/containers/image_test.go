@@ -89,15 +89,15 @@ func TestImage(t *testing.T) {
 func TestImageIsolation(t *testing.T) {
 	dir := workDir(t)
 	// The agent says whether it can read the node's token, and see the container's network.
-	const script = `read -r turn; test -r /var/lib/tenure/data/token && t=token; grep -q eth0 /proc/net/dev && n=network; ` +
+	const script = `read -r turn; cat /var/lib/tenure/data/token >/dev/null && t=token; grep -q eth0 /proc/net/dev && n=network; ` +
 		`echo '{"type":"done","reply":"sees ['$t,$n']"}'`
 	agent := fmt.Sprintf("runner: {exec: [sh, -c, %q]}", script)
 	for _, tt := range []struct {
 		name, keys, want string
 		flags            []string
 	}{
-		{"nothing", "title: Developer", "[token,network]", nil},
-		{"confine", "confine: bwrap, network: none", "[,]", []string{"--security-opt", "unmask=ALL"}},
+		{"nothing", "title: Developer", "[,network]", nil},
+		{"network", "network: none", "[,]", []string{"--security-opt", "unmask=ALL"}},
 		{"user", `user: "20000"`, "[,network]", []string{"--user", "0"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -108,7 +108,7 @@ func TestImageIsolation(t *testing.T) {
 		})
 	}
 	abilities := run(t, "podman", "run", "--rm", "tenure", "config", "check")
-	for _, want := range []string{"another user here: no", "limits here: memory alone", "confined here: no"} {
+	for _, want := range []string{"another user here: no", "limits here: memory alone", "isolated here: yes, with Landlock"} {
 		if !strings.Contains(abilities, want) {
 			t.Errorf("by default, a container does not say %q:\n%s", want, abilities)
 		}
