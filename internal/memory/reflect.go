@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
@@ -222,10 +223,10 @@ func (r reflection) Run(ctx context.Context, req runner.Request, calls runner.Ca
 	if err != nil && ctx.Err() == nil && r.agent.Traits().UsesModel && !endsSeat { // a model costs money, so it is not asked again and again
 		if len(due.Alike) == 0 && aboutTurns(r.agent, err) && s.givesUp() {
 			looked = true
-			s.Log.Warn("look_back_given_up", "turn", s.back.from[0], "err", err, "do", "nothing for a single turn: the seat goes on with its later turns. If this keeps happening, run `tenure provider check`")
+			s.Log.Warn("look_back_given_up", "turn", s.back.from[0], "err", logsafe.Err(s.Log, err, logsafe.Withheld), "do", "nothing for a single turn: the seat goes on with its later turns. If this keeps happening, run `tenure provider check`")
 			return done, nil
 		}
-		s.Log.Warn("look_back_postponed", "err", err, "do", "nothing if it passes; else look at the language model: the section chat of the node file, or the seat's runner. The seat looks back after a later turn")
+		s.Log.Warn("look_back_postponed", "err", logsafe.Err(s.Log, err, logsafe.Withheld), "do", "nothing if it passes; else look at the language model: the section chat of the node file, or the seat's runner. The seat looks back after a later turn")
 		return done, nil
 	}
 	return reply, err

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
@@ -176,11 +177,28 @@ func (l *Launcher) sendStart(ctx context.Context, j job.Record, in sandbox.Input
 			again = (try < maxStarts || time.Since(began) < sandbox.ReserveFor) && l.seat.Get(j.Key).Sandbox == j.Sandbox
 		}
 		if final || !again || !retry.Sleep(ctx, time.Duration(try)*minBackoff) {
-			l.log(j).Warn("sandbox_start_unknown", "launch", j.Sandbox.Launch, "err", err)
+			l.noteStartUnknown(ctx, j, err)
 			return
 		}
 	}
 }
+
+// noteStartUnknown keeps the error of a start as the job's log, since the node log must not have a provider's stderr.
+func (l *Launcher) noteStartUnknown(ctx context.Context, j job.Record, err error) {
+	l.log(j).Warn("sandbox_start_unknown", "launch", j.Sandbox.Launch, "err", logsafe.Own(l.log(j), err),
+		"do", "if the job is lost, `tenure job logs "+j.ID()+"` has the whole error")
+	if j.Spec.Local() {
+		return
+	}
+
+	_ = l.endLaunch(ctx, j, func(j job.Record) job.Record { // the job goes on without it
+		j.Log = job.Text(events.Shorten(err.Error(), maxStartError))
+		return j
+	})
+}
+
+// maxStartError is short enough for the text to stay in the job's record.
+const maxStartError = 1000
 
 // Reported records a report on the job's current launch. Of any other, only the usage counts.
 func (l *Launcher) Reported(ctx context.Context, r sandbox.Report) error {
@@ -211,7 +229,7 @@ func (l *Launcher) Reported(ctx context.Context, r sandbox.Report) error {
 
 	// The waiter may have polled before the start, or the sandbox may be back.
 	status, err := l.Sandboxes.Poll(ctx, ref, sandbox.LostAfter(*j.Spec, l.Store.LeaseTTL()))
-	exit := job.Exit{Log: cmp.Or(status.Stderr, r.Stderr)}
+	exit := job.Exit{Log: cmp.Or(status.Stderr, r.Stderr, string(j.Log.Bytes))}
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
