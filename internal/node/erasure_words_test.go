@@ -22,7 +22,7 @@ func TestErrorTextsStayWhereAnErasureReachesThem(t *testing.T) {
 		s.write("zelda", "support", "odd", "odd", func(m *events.Mail) { m.Type = "zelda" })
 
 		log := s.nodes["b"].logs
-		for _, name := range []string{"turn_broke_after_acting .*turn explain support", "turn_failed .*seat logs support", "mail_parked .*inbox parked"} {
+		for _, name := range []string{"turn_broke_after_acting .*turn show support", "turn_failed .*seat logs support", "mail_parked .*inbox parked"} {
 			if log.Count("msg="+name) == 0 {
 				t.Errorf("the node log has no line %s", name)
 			}
@@ -63,7 +63,9 @@ func TestErasingAPersonBlanksHerWordsInJobs(t *testing.T) {
 			if got := s.mutate("a", erase+`dryRun: true, `+sagaReceipt); !strings.Contains(got, `{"place":"answers","count":3}`) || len(inJobs("herwords")) < 3 {
 				t.Fatalf("a dry run finds %s, and leaves %q", got, inJobs("herwords"))
 			}
-			s.mutate("a", erase+sagaReceipt)
+			if got := s.mutate("a", erase+`reason: "asked") { copies { conversations { conversation } } }`); !strings.Contains(got, `"boris-0"`) {
+				t.Errorf("the receipt does not list the conversation in which the agent has read her answer: %s", got)
+			}
 			s.Until(s.erased)
 
 			if left := inJobs("herwords"); len(left) > 0 {

@@ -16,7 +16,7 @@ func (a *attempt) logEnding(o outcome) {
 	}
 
 	seat := a.turn.Seat
-	do := "`tenure turn explain " + seat + " " + a.todo[0].mail.ID + "` has the whole error, and `tenure seat logs " + seat + "` a program's stderr"
+	do := "`tenure turn show " + seat + " " + a.todo[0].mail.ID + "` has the whole error, and `tenure seat logs " + seat + "` a program's stderr"
 
 	switch o.Ending {
 	case EndCompleted:

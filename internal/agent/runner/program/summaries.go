@@ -5,10 +5,12 @@ import "fmt"
 // This file says what the node log may have of a program's errors: nothing that the program wrote. See package logsafe.
 
 // Summary implements logsafe.Summarizer.
-func (e *FailedError) Summary() string { return e.Program + " says that it has failed" }
+func (e *FailedError) Summary() string {
+	return e.Program + " says that it has failed" + e.advice(e.Why)
+}
 
 // Summary implements logsafe.Summarizer.
-func (e *ExitError) Summary() string { return e.what() }
+func (e *ExitError) Summary() string { return e.what() + e.advice() }
 
 // Summary implements logsafe.Summarizer.
 func (e *TimeoutError) Summary() string {

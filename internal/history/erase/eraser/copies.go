@@ -49,6 +49,10 @@ func (e *Eraser) expireCopies() (left bool) {
 // findCopies reads the memory and the records of her seats once more, now that her rows are known.
 func (s *scan) findCopies(ctx context.Context, found []finder.Trace) (*erasure.Copies, error) {
 	search := s.CopiesOf(found)
+	for _, t := range s.answered {
+		search.AddAnswered(t)
+	}
+
 	for _, st := range streams.Searched() {
 		span := follow.Span{From: 1, To: s.read[st], Filters: search.Filters(s.Store.Subjects(), st)}
 		if span.To == 0 || len(span.Filters) == 0 {

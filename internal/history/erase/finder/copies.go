@@ -60,6 +60,16 @@ func (s *Search) CopiesOf(found []Trace) *CopySearch {
 	return c
 }
 
+// AddAnswered lists the conversation of another's job that has her words, since its agent has read them.
+func (c *CopySearch) AddAnswered(t Trace) {
+	if c.rows[t.Seat] == nil {
+		c.rows[t.Seat] = map[string]bool{}
+	}
+
+	in := thread{t.Seat, t.Conversation}
+	c.hers[in], c.holding[in] = true, true
+}
+
 // Filters returns the subjects to read in a stream. If there are none, there is nothing to read.
 func (c *CopySearch) Filters(subjects events.Subjects, st events.Stream) (filters []string) {
 	if st != events.StreamMemories && st != events.StreamTurns {
