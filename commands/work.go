@@ -66,6 +66,7 @@ func (s *Shell) Complete(ctx context.Context, t Tenure, c events.TurnCompleted) 
 	// Second keys come first, so that a view with the last id has them too.
 	for i, id := range slices.Concat(c.AlsoAnswered, slices.Compact(slices.Sorted(slices.Values(c.EventIDs)))) {
 		record := c
+		record.Digests = c.DigestsByID[id]
 		if record.EventID = id; i < len(c.AlsoAnswered) {
 			record.Reply = nil
 		}

@@ -3,6 +3,7 @@ package events
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 )
 
 // StreamBlobs holds bytes, not events: the files of mail and the sessions of agents.
@@ -25,9 +26,26 @@ type Attachment struct {
 	Fetch   string `json:"fetch,omitempty"`    // the name by which a service asks for it; likewise
 
 	// Where it is stored. Agents are not shown these.
-	Scope  string `json:"scope,omitempty"`
-	Mail   string `json:"mail,omitempty"` // the id of its mail
+	Scope  string `json:"scope,omitempty"` // see FilesOf
+	Mail   string `json:"mail,omitempty"`  // the id of its mail
 	Digest string `json:"sha256,omitempty"`
+}
+
+const filesPrefix = "from:"
+
+// FilesOf returns the scope in which the files of a sender's mail in a conversation are stored. Either may be "", and neither
+// has a line break. Up to release 0.6.0 it was the mail's scope of memory, which two customers could share. Every release
+// reads a file from the scope that its mail names.
+func FilesOf(sender, conversation string) string { return filesPrefix + sender + "\n" + conversation }
+
+// ParseFilesOf is the inverse of FilesOf.
+func ParseFilesOf(scope string) (sender, conversation string, ok bool) {
+	names, ok := strings.CutPrefix(scope, filesPrefix)
+	if !ok {
+		return "", "", false
+	}
+
+	return strings.Cut(names, "\n")
 }
 
 func encodeAttachments(h Header, files []Attachment) error {

@@ -187,6 +187,8 @@ type JobMail struct {
 	EventIDs  []string `json:"event_ids"`
 	Attempts  int      `json:"attempts,omitempty"`
 	Completed bool     `json:"completed,omitempty"` // the ledger has it
+	// Digests are for its completion, by id. They go once the ledger has that.
+	Digests map[string]MailDigests `json:"digests,omitempty"`
 	// Sent is set if it was retried: later mail of its conversation may have had its turn first.
 	Sent time.Time `json:"sent,omitzero"`
 	// Joined: its turn repeated the job's request. Context is what the agent is told of that turn; it is erased at the end.

@@ -41,10 +41,20 @@ type TurnCompleted struct {
 	// Origins says where the turn's mail came from, by event id, as far as that is known.
 	Origins map[string]MailOrigin `json:"origins,omitempty"`
 	Detail  *TurnDetail           `json:"detail,omitempty"` // nil in records of older builds
+	// Digests are those of the mail EventID. They are zero in records of 0.6.0, and where the fleet's key could not be read.
+	Digests MailDigests `json:"digests,omitzero"`
+	// DigestsByID has them for all the turn's mail. Each record gets only its own.
+	DigestsByID map[string]MailDigests `json:"-"`
 	// Erased: its customer was erased, and this is the masked record. Only exports and backups have it, and what was
 	// restored from those.
 	Erased bool `json:"erased,omitempty"`
 	Kept
+}
+
+// MailDigests tell a repeat of a mail from other mail with its id. Package mailid makes them, with the fleet's key.
+type MailDigests struct {
+	Owner string `json:"owner"`          // of the sender and the conversation; it outlasts an erasure
+	Data  string `json:"data,omitempty"` // of the data and the files; an erasure hides it
 }
 
 func (e TurnCompleted) digest() string { return Digest(e.EventID) }

@@ -116,29 +116,36 @@ func (d adapted) writable() error {
 	return nil
 }
 
-// Send implements adapter.API. The files of mail that is not sent expire.
-func (d adapted) Send(ctx context.Context, mail events.Mail, files []adapter.Upload) error {
+// Send implements adapter.API.
+func (d adapted) Send(ctx context.Context, mail *events.Mail, files []adapter.Upload) (err error) {
 	in, who := d.a.resolver.intake, principalOf(ctx)
 	if err := d.writable(); err != nil {
 		return err
 	}
-	if mail = intake.Own(who, mail); len(files) > 0 {
-		if err := in.Check(ctx, who, mail); err != nil {
+	if *mail = intake.Own(who, *mail); len(files) > 0 {
+		if err := in.Check(ctx, who, *mail); err != nil {
 			return err
 		}
 	}
-	mail.Baggage.Party = in.Party(who, mail)
+	defer func() {
+		if err != nil {
+			d.a.discardFiles(ctx, *mail)
+		}
+	}()
+
+	mail.Baggage.Party = in.Party(who, *mail)
 	storing, cancel := context.WithTimeout(ctx, partTimeout)
 	defer cancel()
 	for _, f := range files {
-		if err := d.a.deps.Attachments.Add(storing, &mail, f.Name, f.Type, bytes.NewReader(f.Data)); err != nil {
+		if err := d.a.deps.Attachments.Add(storing, mail, f.Name, f.Type, bytes.NewReader(f.Data)); err != nil {
 			return model.Unavailablef("the mail was not sent: %v; try again", err)
 		}
-		if why := attach.Refused(mail); why != nil {
+		if why := attach.Refused(*mail); why != nil {
 			return refused("files_refused", "the mail was not sent: "+why.Error(), nil)
 		}
 	}
-	_, err := in.Submit(ctx, who, mail)
+	_, err = in.Submit(ctx, who, *mail)
+
 	return err
 }
 

@@ -9,7 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -77,7 +76,6 @@ func TestRefusedForms(t *testing.T) {
 	deps, role := w.deps(t), c.Roles[0]
 	deps.Attachments = &attach.Store{
 		Blobs: &blob.Store{Broker: store, Limit: func() int64 { return 1 << 30 }}, Allowance: role.Allowance.Check,
-		Scope: func(events.Mail) string { return "" },
 	}
 	const head, end = "--b\r\nContent-Disposition: form-data; name=f; filename=a", "\r\n--b--\r\n"
 	long := strings.Repeat("a", 20<<10)

@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/mail/attach"
 	"github.com/seat-tenure/tenure/internal/mail/conversation"
 	"github.com/seat-tenure/tenure/internal/mail/flags"
+	"github.com/seat-tenure/tenure/internal/mail/idowner"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -115,6 +116,8 @@ type Deps struct {
 	NextOfFleet func(ctx context.Context, subject string, from uint64) (events.Message, error)
 	// NextMail reads the first mail of a seat's inbox from a position on, or returns events.ErrNotFound.
 	NextMail func(ctx context.Context, handle string, from uint64) (events.Message, error)
+	// Digests tell a repeat of completed mail from other mail with its id.
+	Digests idowner.Digests
 	// Ledger asks the log's leader for a completion. It is nil in a replay.
 	Ledger interface {
 		Completed(ctx context.Context, handle, eventID string) (events.TurnCompleted, bool, error)

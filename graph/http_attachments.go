@@ -72,7 +72,9 @@ func (a *api) readForm(w http.ResponseWriter, r *http.Request, form *mailForm, m
 	if r.Header.Get("Idempotency-Key") == "" { // else another request may have sent the mail
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), queryTimeout)
 		defer cancel()
-		_ = a.deps.Attachments.Remove(ctx, mail.Handle, mail.ID) // else they expire
+		_ = a.deps.Attachments.Discard(ctx, *mail) // else they expire
+	} else {
+		a.discardFiles(r.Context(), *mail)
 	}
 	if refused, ok := errors.AsType[*formError](err); ok {
 		a.refuse(w, refused.status, refused.shown)
@@ -80,6 +82,20 @@ func (a *api) readForm(w http.ResponseWriter, r *http.Request, form *mailForm, m
 		a.fail(w, r, err)
 	}
 	return false
+}
+
+// discardFiles removes the files of a refused upload if its id is another's, or erased. Otherwise the same sender may have
+// sent mail with those files, so they stay until they expire or she is erased.
+func (a *api) discardFiles(ctx context.Context, mail events.Mail) {
+	if len(mail.Attachments) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), queryTimeout)
+	defer cancel()
+
+	if a.resolver.intake.CheckOwner(ctx, principalOf(ctx), mail) != nil {
+		_ = a.deps.Attachments.Discard(ctx, mail) // else they expire
+	}
 }
 
 func (a *api) readParts(w http.ResponseWriter, r *http.Request, form *mailForm, mail *events.Mail) error {

@@ -15,6 +15,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/units"
 	"github.com/seat-tenure/tenure/internal/mail/intake"
@@ -157,6 +158,7 @@ func (a *api) postMail(w http.ResponseWriter, r *http.Request) {
 		err = waited
 	}
 	if err != nil {
+		a.discardFiles(ctx, mail)
 		a.fail(w, r, err)
 	}
 	if err != nil || q.stream {
@@ -216,7 +218,7 @@ func (a *api) getCompletion(w http.ResponseWriter, r *http.Request) {
 
 	ref := intake.Ref{Handle: mail.Handle, ID: principalOf(ctx).Qualify(mail.ID)}
 	if q.Has("conversation") || q.Has("from") {
-		ref = intake.RefOf(principalOf(ctx), mail)
+		ref = intake.RefOf(principalOf(ctx), mail).WithContent(r.Header.Get(mailid.ContentHeader))
 	}
 	ref.Follow = q.follow
 

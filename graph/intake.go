@@ -22,7 +22,7 @@ type previewSource interface {
 func Intake(d Deps) *intake.Intake {
 	in := &intake.Intake{
 		Self: d.Self, Subjects: d.Subjects, Company: d.Company, Mail: d.Mail, Completions: d.Completions, Events: d.Events,
-		Ledger: d.Ledger, Jobs: d.Jobs, Previews: d.Previews, Resent: d.maybeResent,
+		Ledger: d.Ledger, Jobs: d.Jobs, Previews: d.Previews, Resent: d.maybeResent, Digests: d.Digests,
 		View: func(ctx context.Context, fn func(projections.Reader) error) error { return d.Views.View(ctx, fn) },
 	}
 	if d.Blocks != nil {

@@ -133,7 +133,10 @@ func (a *api) attachmentRoute() http.HandlerFunc {
 			return
 		}
 		defer leave()
-		data, err := a.deps.Attachments.Find(ctx, handle, mail, r.PathValue("digest"))
+		data, err := a.deps.Attachments.Find(ctx, handle, mail, r.PathValue("digest"), func(sender, conversation string) bool {
+			uploaded := events.Mail{Handle: handle, ID: mail, Sender: sender, Conversation: conversation}
+			return a.resolver.intake.CheckOwner(ctx, principalOf(ctx), uploaded) == nil
+		})
 		if errors.Is(err, events.ErrNotFound) {
 			a.refuse(w, http.StatusNotFound, refused("unknown_file", "this file is not kept here: it has expired or was erased, or this is a replay", nil))
 			return

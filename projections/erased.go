@@ -148,6 +148,7 @@ func maskCompletion(rows Rows, mask erasure.Mask, c Completion) error {
 	}
 	before := turnKeys(c)
 	c.Reply, c.ReplyBytes, c.Why, c.Detail, c.Erased = e.Reply, len(e.Reply), e.Why, e.Detail, e.Erased
+	c.DataDigest = ""
 	for _, key := range before {
 		if !slices.Contains(turnKeys(c), key) {
 			if err := rows.Delete(key); err != nil {

@@ -272,6 +272,8 @@ type Completion struct {
 	At         time.Time          `json:"at"`
 	Detail     *events.TurnDetail `json:"detail,omitempty"`
 	Erased     bool               `json:"erased,omitempty"` // its customer was erased, and it is masked
+	// DataDigest spares a waiting caller the read of WORK. A row that 0.6.0 has folded lacks it, even if the record has it.
+	DataDigest string `json:"data_digest,omitempty"`
 	// Skipped: the event came again and was settled by this record, as far back
 	// as the seat's kept skips go, and false while FLEET is not served.
 	Skipped bool `json:"-"`

@@ -36,7 +36,7 @@ func complete(rows Rows, r events.Recorded, e events.TurnCompleted) error {
 		Handle: e.Handle, EventID: e.EventID, EventIDs: e.EventIDs, WorkKey: e.WorkKey,
 		Epoch: e.Epoch, Owner: e.Owner, Outcome: e.Outcome, Attempts: e.Attempts,
 		Reply: e.Reply, ReplyBytes: len(e.Reply), Why: clip(e.Why), Next: e.Next, Detail: e.Detail, Position: r.Seq, At: stamp(r),
-		Erased: e.Erased,
+		Erased: e.Erased, DataDigest: e.Digests.Data,
 	}
 	if len(c.Reply) > MaxReply {
 		c.Reply = nil

@@ -111,6 +111,7 @@ func Performed(j Record, e Effect) (_ Record, changed bool) {
 	case Complete:
 		j.Mail = slices.Clone(j.Mail)
 		j.Mail[e.N].Completed = true
+		j.Mail[e.N].Digests = nil
 	case Close:
 		j.Closed = true
 		j.Checkpoint.Saved = time.Time{}

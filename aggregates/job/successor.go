@@ -51,6 +51,7 @@ func WithWork(j Record, spared ...events.JobMessage) Record {
 	next.Mail = slices.Clone(j.Mail)
 	for i := range next.Mail {
 		next.Mail[i].Completed = true // j completes it
+		next.Mail[i].Digests = nil
 	}
 
 	return next

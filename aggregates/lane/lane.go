@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
 
@@ -51,8 +52,8 @@ type Mail struct {
 	Passed  bool            // a seat without lanes has read past it, so it goes before unread mail
 	Yields  bool            // a provider has interrupted it, and other mail is to go first
 
-	// Contested says that another's unsettled mail had its id when it was read.
-	Contested bool
+	// Claim says whether other unsettled mail had its id when it was read.
+	Claim mailid.Verdict
 
 	resting bool // see Table.rest
 }

@@ -2,7 +2,7 @@ package mailid
 
 // Claims knows the owners of the ids of a seat's unsettled mail. The zero value is empty.
 //
-// Mail must be added in the order of the inbox. Only mail whose Add has returned true is removed, and only once.
+// Mail must be added in the order of the inbox. Only mail whose Add has returned Own is removed, and only once.
 type Claims struct{ byID map[string]claim }
 
 type claim struct {
@@ -10,14 +10,14 @@ type claim struct {
 	mails int // at least 1
 }
 
-// Add takes in a mail, and reports false if its id belongs to another owner.
-func (c *Claims) Add(id string, o Owner) bool {
+// Add takes in a mail, and returns Own unless its id belongs to other mail.
+func (c *Claims) Add(id string, o Owner) Verdict {
 	first, claimed := c.byID[id]
-	switch {
-	case !claimed:
+	if !claimed {
 		first.owner = o
-	case first.owner.Differs(o):
-		return false
+	}
+	if v := o.Against(first.owner, true); v != Own {
+		return v
 	}
 
 	if c.byID == nil {
@@ -26,7 +26,7 @@ func (c *Claims) Add(id string, o Owner) bool {
 	first.mails++
 	c.byID[id] = first
 
-	return true
+	return Own
 }
 
 // Remove takes out a mail that is settled. From then on its record says whose the id is.

@@ -72,7 +72,7 @@ func TestAnIDIsClaimedUntilAllItsOwnersMailIsSettled(t *testing.T) {
 	ben := mailid.Owner{Sender: "app:ben"}
 	add := func(o mailid.Owner, want bool) {
 		t.Helper()
-		if got := claims.Add("7", o); got != want {
+		if got := claims.Add("7", o) == mailid.Own; got != want {
 			t.Errorf("%s may use the id: %t, want %t", o.Sender, got, want)
 		}
 	}

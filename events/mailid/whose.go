@@ -1,7 +1,5 @@
 package mailid
 
-import "github.com/seat-tenure/tenure/events"
-
 // A Verdict says whose an id is, as seen by one owner who wants to use it.
 type Verdict uint8
 
@@ -16,13 +14,18 @@ const (
 	Contested
 	// Taken means that the id is another owner's.
 	Taken
+	// Altered means that the asking owner has used the id for other data. Only a place says so: Whose calls it Taken.
+	Altered
+	// Unproven means that a completion has the id, and cannot show whether it is of the same mail. The mail that has been
+	// completed gets this verdict too, so it is no reason to park any.
+	Unproven
 )
 
 // Claimed reports whether some mail is known to have the id.
 func (v Verdict) Claimed() bool { return v != Unknown && v != Free }
 
 // Foreign reports whether the best claim that is known is another owner's.
-func (v Verdict) Foreign() bool { return v == Contested || v == Taken }
+func (v Verdict) Foreign() bool { return v == Contested || v == Taken || v == Altered }
 
 // Evidence has the verdict of each place in which mail with an id can be. The places are in the order of their rank.
 type Evidence struct {
@@ -36,18 +39,20 @@ type Evidence struct {
 	Waiting Verdict
 }
 
-// Whose decides whose an id is: the highest place that has a claim says so. The result is Free, Own or Taken only if
-// nothing that an Unknown place might hold could change it.
+// Whose decides whose an id is: the highest place that has a claim says so. The result is Free, Own, Unproven or Taken
+// only if nothing that an Unknown place might hold could change it.
 func Whose(e Evidence) Verdict {
 	certain := true
-	for _, v := range [...]Verdict{e.Completed, e.Kept, e.Parked, e.Waiting} {
+	for _, v := range e.ranked() {
 		switch {
 		case v == Unknown:
 			certain = false
 		case v == Free:
+		case certain && v == Altered:
+			return Taken
 		case certain:
 			return v
-		case v == Own:
+		case !v.Foreign():
 			return Unknown
 		default:
 			return Contested
@@ -60,21 +65,33 @@ func Whose(e Evidence) Verdict {
 	return Free
 }
 
-// Against returns the verdict of a place that was read, and in which the mail of first was found or not.
-func (o Owner) Against(first Owner, found bool) Verdict {
-	if !found {
-		return Free
+func (e Evidence) ranked() [4]Verdict { return [...]Verdict{e.Completed, e.Kept, e.Parked, e.Waiting} }
+
+// Refusal returns InUse or OtherData if the best claim that is known rules the mail out, and "" otherwise.
+func (e Evidence) Refusal() string {
+	for _, v := range e.ranked() {
+		switch {
+		case v == Altered:
+			return OtherData
+		case v.Foreign():
+			return InUse
+		case v.Claimed():
+			return ""
+		}
 	}
 
-	return takenIf(o.Differs(first))
+	return ""
 }
 
-// AgainstRecord returns the verdict of the id's completion.
-func (o Owner) AgainstRecord(c events.TurnCompleted) Verdict { return takenIf(o.DiffersFrom(c)) }
-
-func takenIf(differs bool) Verdict {
-	if differs {
+// Against returns the verdict of a place that was read, and in which the mail of first was found or not.
+func (o Owner) Against(first Owner, found bool) Verdict {
+	switch {
+	case !found:
+		return Free
+	case o.Differs(first):
 		return Taken
+	case o.Exact && first.Content != "" && o.Content != first.Content:
+		return Altered
 	}
 
 	return Own

@@ -101,7 +101,7 @@ func verdictsFor(asker mailid.Owner, mail [4]*mailid.Owner) (found places) {
 		case first == nil:
 			found[i] = asker.Against(mailid.Owner{}, false)
 		case i == 0:
-			found[i] = asker.AgainstRecord(events.TurnCompleted{
+			found[i] = asker.AgainstRecord(nil, events.TurnCompleted{
 				EventID: "7", Origins: map[string]events.MailOrigin{"7": {Sender: first.Sender}},
 				Detail: &events.TurnDetail{Conversation: first.Conversation},
 			})

@@ -32,8 +32,8 @@ type API interface {
 	Seats(ctx context.Context) ([]company.Role, error)
 	// Enter takes a place among the callers that wait. Take it before mail is sent, so that none is refused afterwards.
 	Enter(ctx context.Context, handle string) (leave func(), err error)
-	// Send stores the files, and then the mail.
-	Send(ctx context.Context, mail events.Mail, files []Upload) error
+	// Send stores the files, and then the mail. It leaves mail as it was stored, which is what intake.RefOf needs.
+	Send(ctx context.Context, mail *events.Mail, files []Upload) error
 	// Wait follows work until it ends, until it waits for a person (intake.ErrPersonDecides), or for as long as wait, after
 	// which it finds nothing. show may be nil.
 	Wait(ctx context.Context, ref intake.Ref, wait time.Duration, show func(preview.Event) error) (_ projections.Completion, found bool, _ error)

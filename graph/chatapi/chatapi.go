@@ -177,7 +177,7 @@ func (h Handler) send(w http.ResponseWriter, r *http.Request) (c completion, lea
 		if q.Unnamed {
 			q.Mail.Baggage.Scope = events.MailScope(who.Qualify(id))
 		}
-		err = h.Node.Send(ctx, q.Mail, q.Files)
+		err = h.Node.Send(ctx, &q.Mail, q.Files)
 	}
 
 	ref := intake.Ref{Handle: q.Mail.Handle, ID: id} // without a key, the id is that of this caller's request

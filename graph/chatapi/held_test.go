@@ -34,9 +34,9 @@ type delayed struct {
 func (delayed) Caller(context.Context) identity.Principal {
 	return identity.OfToken("ann", identity.Send)
 }
-func (delayed) Enter(context.Context, string) (func(), error)             { return func() {}, nil }
-func (delayed) Send(context.Context, events.Mail, []adapter.Upload) error { return nil }
-func (delayed) Tokens(context.Context, intake.Ref) (events.Usage, bool)   { return events.Usage{}, false }
+func (delayed) Enter(context.Context, string) (func(), error)              { return func() {}, nil }
+func (delayed) Send(context.Context, *events.Mail, []adapter.Upload) error { return nil }
+func (delayed) Tokens(context.Context, intake.Ref) (events.Usage, bool)    { return events.Usage{}, false }
 
 func (d delayed) WaitOf(context.Context, intake.Ref) *outcome.Wait {
 	if d.untimed {

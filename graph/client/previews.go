@@ -10,15 +10,16 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/tmaxmax/go-sse"
 )
 
 // maxEvent bounds a server-sent event. The text of a preview is at most 1 MiB, before JSON escapes it.
 const maxEvent = 8 << 20
 
-// OthersID returns the node's refusal if a mail's id belongs to another sender or conversation. Any other error means that
-// this is not known, as when the node has no result under the id.
-func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation string, follow bool) error {
+// OthersID returns the node's refusal if a mail's id belongs to another sender, conversation or content. Any other error means that
+// this is not known, as when the node has no result under the id. content is the mailid.ContentOf the mail, or "".
+func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation, content string, follow bool) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, cl.timeout, errNoAnswer)
 	defer cancel()
 
@@ -32,7 +33,7 @@ func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation s
 
 	query := ownerQuery(from, conversation)
 	query.Set("follow", strconv.FormatBool(follow))
-	resp, err := exact.send(ctx, http.MethodGet, "", query, nil)
+	resp, err := exact.sendWith(ctx, http.Header{mailid.ContentHeader: {content}}, http.MethodGet, "", query, nil)
 	if err != nil {
 		return err
 	}

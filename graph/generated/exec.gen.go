@@ -11033,7 +11033,7 @@ type Mutation {
     type: String!
     "What the mail says."
     data: JSON!
-    "Event id, 1 to 256 bytes; the same id is worked on once. One that another sender or conversation has used is refused with id_in_use. A new UUID when left out."
+    "Event id, 1 to 256 bytes; the same id is worked on once. One that was used for another sender, conversation or data is refused with id_in_use. A new UUID when left out."
     id: ID
     "Conversation that the mail belongs to."
     conversation: String

@@ -21,7 +21,7 @@ type postbox struct {
 	senders []string
 }
 
-func (p *postbox) Send(_ context.Context, m events.Mail, _ []adapter.Upload) error {
+func (p *postbox) Send(_ context.Context, m *events.Mail, _ []adapter.Upload) error {
 	p.senders = append(p.senders, m.Sender)
 	return nil
 }

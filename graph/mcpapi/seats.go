@@ -105,7 +105,7 @@ func (s server) send(ctx context.Context, a sendArgs) (work, error) {
 		return work{}, err
 	}
 	defer leave()
-	if err := s.node.Send(ctx, mail, nil); err != nil {
+	if err := s.node.Send(ctx, &mail, nil); err != nil {
 		return work{}, err
 	}
 

@@ -152,7 +152,7 @@ func TestChatProtocol(t *testing.T) {
 			t.Errorf("the stream says %q", got)
 		}
 		r.begin(r.front, "ann", postChat, `{"model":"support","messages":[{"role":"user","content":[{"type":"image_url","image_url":{"url":"data:image/png;base64,aGk="}}]}]}`, "Tenure-Conversation", "c")(`200 .*#3`)
-		if m := r.mail()[2]; len(m.Attachments) != 1 || m.Attachments[0].Bytes != 2 || m.Attachments[0].Scope != events.ScopeMode("conversation").Scope("", "token:ann/c", m.ID) {
+		if m := r.mail()[2]; len(m.Attachments) != 1 || m.Attachments[0].Bytes != 2 || m.Attachments[0].Scope != events.FilesOf("", "token:ann/c") {
 			t.Errorf("the mail %s has the files %+v", m.ID, m.Attachments)
 		}
 
@@ -192,7 +192,8 @@ func TestChatRetriesJoinTheirFirstAttempt(t *testing.T) {
 		r.chat("bob", "Yes", retryCount, "2")(`200 .*#3`)
 		r.chat("ann", "Yes", retryCount, "1")(`200 .*#5`)
 		r.chat("ann", "Yes", "Idempotency-Key", "k")(`200 .*#6`)
-		r.chat("ann", "No", "Idempotency-Key", "k")(`200 .*#6`)
+		r.chat("ann", "Yes", "Idempotency-Key", "k")(`200 .*#6`)
+		r.chat("ann", "No", "Idempotency-Key", "k")(`409 .*id_in_use`)
 
 		long := strings.Repeat("HANG ", 5)
 		r.chat("ann", long)(`504 {"error":{"code":"still_running"`)

@@ -63,6 +63,7 @@ func (n *Node) apiDeps() graph.Deps {
 		return n.mail.Next(ctx, handle, events.Inbox, from)
 	}
 	deps.Ledger = n.shell
+	deps.Digests = n.mailDigests()
 	deps.ViewsChanged = n.Views.Changed
 	n.modules.api(&deps)
 

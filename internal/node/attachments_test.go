@@ -175,7 +175,7 @@ func TestMailWithFilesOverHTTP(t *testing.T) {
 			d.upload("m", "wait=1m&from=web:ada", `200 .*re: hi`, "../a.txt", "A", "data", `{"text":"hi"}`, "", "", "b.txt", "B")
 		}
 		d.expectRead("a.txt=A", "b.txt=B")
-		if f := d.ran()[0].Files()[0]; len(d.ran()) != 1 || f.Type != "text/plain" || f.Bytes != 1 || f.Scope != "sender:web:ada" {
+		if f := d.ran()[0].Files()[0]; len(d.ran()) != 1 || f.Type != "text/plain" || f.Bytes != 1 || f.Scope != events.FilesOf("web:ada", "") {
 			t.Errorf("%d turns, the first with %+v", len(d.ran()), f)
 		}
 		d.upload("", "", `400 .*not JSON`, "c.txt", "C", "data", "{")

@@ -50,7 +50,8 @@ func TestEveryInterfaceGivesAnEndingTheSameMeaning(t *testing.T) {
 		// Retried mail has not ended. The list files it under FAILED for an operator to look at, and says that it is not parked.
 		retried = wording{"", "null", `"FAILED".*"parked":null`, `"running"`, `(200|504) .*not ended yet`, `"queued"`, ""}
 		// Whoever waits for erased work is told that no reply will come. A completion and an explanation keep how its turn had ended.
-		erased = wording{`"stopped".*"erased":true`, `"stopped".*was erased`, "", `"stopped".*was erased`, `502 .*"code":"stopped".*was erased`, "", ""}
+		// The chat API can ask only by sending the mail again, which is refused.
+		erased = wording{`"stopped".*"erased":true`, `"stopped".*was erased`, "", `"stopped".*was erased`, `409 .*"code":"id_in_use".*was erased`, "", ""}
 		// Expired work is unknown, so the same id runs again. The callback and the chat's post were sent before.
 		expired = wording{"", `"done"`, `"DONE"`, `"running"`, `200 .*"content":"re: hello`, "", `"done"`}
 	)

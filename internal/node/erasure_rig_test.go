@@ -194,7 +194,7 @@ func (s *sagaShop) write(who, seat, thread, text string, change ...func(*events.
 
 // spread has each customer leave her name in every place.
 func (s *sagaShop) spread(customers ...string) {
-	files := attach.Store{Blobs: &blob.Store{Broker: s.Conn}, Scope: func(events.Mail) string { return "" }}
+	files := attach.Store{Blobs: &blob.Store{Broker: s.Conn}}
 	s.mutate("a", `pauseSeat(handle: "night", reason: "closed") { ... on Accepted { position } }`)
 	for _, who := range customers {
 		s.write(who, "support", "meet", "meet", func(m *events.Mail) {

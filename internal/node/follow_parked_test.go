@@ -45,7 +45,10 @@ func TestFollowEndsAtParkedFirstMail(t *testing.T) {
 		d.api(post, `{"text":"overspend"}`, failed, "Idempotency-Key", "m")
 		d.api(get+"?follow=true", "", failed)
 		d.api(get, "", `404`)
-		d.api(post, `{"text":"slow"}`, `200 .*re: slow`, "Idempotency-Key", "m") // the parked copy does not decide
+
+		d.graphql("mutation {"+pauseSupport+" {__typename}}", "Accepted")
+		d.Advance(time.Second)
+		d.api(post, `{"text":"overspend"}`, `202 .*"completion":null`, "Idempotency-Key", "m") // the parked copy does not decide
 	})
 }
 

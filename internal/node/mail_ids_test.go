@@ -85,7 +85,7 @@ var idRoutes = map[string]idRoute{
 	"OpenAI":              overChat(""),
 	"OpenAI, as a stream": overChat(`,"stream":true`),
 	"HTTP, with a file": {send: func(d *shopDesk, c idCustomer) string {
-		d.upload(sharedID, c.query(), "409 .*id_in_use", "text", "for-ben", "note.txt", "a file")
+		d.upload(sharedID, c.query(), "409 .*id_in_use", "data", `{"text":"for-ben"}`, "note.txt", "a file")
 		return mailid.InUse
 	}},
 	"MCP": {send: func(d *shopDesk, c idCustomer) string {
@@ -211,9 +211,7 @@ func atIDDesks(t *testing.T, test func(*testing.T, *shopDesk)) {
 	}
 }
 
-func (d *shopDesk) parkedForID() int {
-	return strings.Count(d.graphql(`{parkedMail(handle: "support") {edges {node {reason}}}}`, anyAnswer)[0], mailid.InUse)
-}
+func (d *shopDesk) parkedForID() int { return d.parkedFor(mailid.InUse) }
 
 // wantOnlyAnnAnswered checks that her mail has run and its reply is posted once, and that no other mail has run.
 func (d *shopDesk) wantOnlyAnnAnswered() {
@@ -283,25 +281,23 @@ func TestAnIDBelongsToItsSender(t *testing.T) {
 
 func TestARepeatOfTheSameSenderGetsTheFirstReply(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"waiting", "running", "retrying", "complete"} {
+	for name, word := range map[string]string{"waiting": "hello", "running": "slow", "retrying": "fail", "complete": "hello"} {
 		t.Run(name, func(t *testing.T) {
 			atIDDesks(t, func(t *testing.T, d *shopDesk) {
 				state := idStates[name]
 				state.reach(d)
 
-				d.api("POST /seats/support/mail?"+ann.query(), `{"text":"fail in other words"}`, "202", "Idempotency-Key", sharedID)
-				d.publish(ann, "fail in other words")
+				text := word + " " + annsMark
+				data := `{ "text": "` + text + `" }`
+				d.api("POST /seats/support/mail?"+ann.query(), data, "202", "Idempotency-Key", sharedID)
+				d.publish(ann, text)
 				if state.finish != nil {
 					state.finish(d)
 				}
 				d.Advance(3 * time.Minute)
 
-				want := `200 .*"outcome":"done".*` + annsMark
-				if name == "retrying" { // the repeat may run in its place
-					want = `200 .*"outcome":"done"`
-				}
-				d.api("POST /seats/support/mail?wait=5s&"+ann.query(), `{"text":"again"}`, want, "Idempotency-Key", sharedID)
-				if n := d.parkedForID(); n > 0 {
+				d.api("POST /seats/support/mail?wait=5s&"+ann.query(), data, `200 .*"outcome":"done".*`+annsMark, "Idempotency-Key", sharedID)
+				if n := d.parkedFor("its id"); n > 0 {
 					t.Errorf("%d repeats are parked", n)
 				}
 			})
@@ -374,15 +370,6 @@ func TestTheErasureOfUnreadableMailSparesTheOwnerOfItsID(t *testing.T) {
 	})
 }
 
-func TestAnErasedRecordDoesNotSayWhoseItWas(t *testing.T) {
-	atIDDesks(t, func(_ *testing.T, d *shopDesk) {
-		annSends("hello")(d)
-		d.accepted(`erase(sender: "chat:ann", reason: "a test")`)
-		d.Advance(2 * time.Minute)
-		d.api("POST /seats/support/mail?wait=5s&"+ben.query(), `{"text":"for-ben"}`, `200 .*"reply":null.*"erased":true`, "Idempotency-Key", sharedID)
-	})
-}
-
 // Mail that is with a person has left the inbox, so a new node accepts Ben's. He must still hear nothing of hers.
 func TestAWaitEndsAtAnothersResult(t *testing.T) {
 	t.Parallel()
@@ -409,7 +396,7 @@ func TestAWaitEndsAtAnothersResult(t *testing.T) {
 				d.api(get+ann.query(), "", "200 .*"+annsMark)
 
 				for c, refused := range map[idCustomer]bool{ann: false, ben: true} {
-					if err := d.node.client(t).OthersID(t.Context(), "support", sharedID, "chat:"+c.user, c.conversation, false); (err != nil) != refused {
+					if err := d.node.client(t).OthersID(t.Context(), "support", sharedID, "chat:"+c.user, c.conversation, "", false); (err != nil) != refused {
 						t.Errorf("the command line of %s learns %v", c.user, err)
 					}
 				}
@@ -447,21 +434,28 @@ func TestTheCommandLineLearnsWhoseAnyIDIs(t *testing.T) {
 		cl := d.node.client(t)
 		for _, id := range []string{"https://shop/1", "a/../b", "..", "50% ?#"} {
 			d.api("POST /seats/support/mail?wait=5s&"+ann.query(), `{"text":"hello"}`, "200", "Idempotency-Key", id)
-			if err := cl.OthersID(t.Context(), "support", id, "chat:ann", ann.conversation, false); err != nil {
+			if err := cl.OthersID(t.Context(), "support", id, "chat:ann", ann.conversation, "", false); err != nil {
 				t.Errorf("%s: Ann is told %v", id, err)
 			}
-			if err := cl.OthersID(t.Context(), "support", id, "chat:ben", ben.conversation, false); !strings.Contains(fmt.Sprint(err), mailid.InUse) {
+			if err := cl.OthersID(t.Context(), "support", id, "chat:ben", ben.conversation, "", false); !strings.Contains(fmt.Sprint(err), mailid.InUse) {
 				t.Errorf("%s: Ben is told %v", id, err)
 			}
 		}
 
-		if cl.OthersID(t.Context(), "support", "unknown", "chat:ben", ben.conversation, false) == nil {
+		for data, refused := range map[string]bool{`{"text":"hello"}`: false, `{"text":"cancel"}`: true} {
+			err := cl.OthersID(t.Context(), "support", "..", "chat:ann", ann.conversation, mailid.ContentOf([]byte(data), nil), false)
+			if strings.Contains(fmt.Sprint(err), mailid.OtherData) != refused {
+				t.Errorf("for %s, Ann is told %v", data, err)
+			}
+		}
+
+		if cl.OthersID(t.Context(), "support", "unknown", "chat:ben", ben.conversation, "", false) == nil {
 			t.Error("a node without the result vouches for it")
 		}
 
 		gone, cancel := context.WithCancel(t.Context())
 		cancel()
-		if cl.OthersID(gone, "support", "..", "chat:ben", ben.conversation, false) == nil {
+		if cl.OthersID(gone, "support", "..", "chat:ben", ben.conversation, "", false) == nil {
 			t.Error("a question without an answer counts as no")
 		}
 	})

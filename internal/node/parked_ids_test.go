@@ -28,7 +28,8 @@ func TestParkedMailKeepsItsID(t *testing.T) {
 
 		// Whoever asks for the id hears of her mail, not of his.
 		d.api("GET /seats/support/completions/"+sharedID+"?follow=true", "", `200 .*parked: over_budget`)
-		d.api("POST /seats/support/mail?wait=5s&"+ann.query(), `{"text":"`+annsMark+`"}`, "200 .*"+annsMark, "Idempotency-Key", sharedID)
+		d.api("POST /seats/support/mail?"+ann.query(), `{"text":"`+annsMark+`"}`, "409 .*other data", "Idempotency-Key", sharedID)
+		d.api("POST /seats/support/mail?"+ann.query(), `{"text":"overspend `+annsMark+`"}`, "202", "Idempotency-Key", sharedID)
 	})
 }
 

@@ -20,7 +20,7 @@ func TestSendTokenHasANamespace(t *testing.T) {
 		}
 		// Both forms of an id name its own mail.
 		for _, id := range []string{"1", "token:web/1"} {
-			w.want(w.mail("web", "shop", id, "again", ""), `^200 {"id":"token:web/1".*re: first`)
+			w.want(w.mail("web", "shop", id, "first", ""), `^200 {"id":"token:web/1".*re: first`)
 			w.want(w.call("web", "GET /seats/shop/completions/"+id, ""), `^200 {"id":"token:web/1".*re: first`)
 			w.want(w.graphql("web", fmt.Sprintf(`{completion(handle: "shop", eventId: %q) {reply}}`, id)), `re: first`)
 		}

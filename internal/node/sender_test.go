@@ -158,7 +158,7 @@ func TestExportAndErasureReachATakenConversation(t *testing.T) {
 	for _, scope := range []string{"seat", "sender", "conversation"} {
 		inBubble(t, scope, func(t *testing.T) {
 			s := newSagaShop(t, 1, scope)
-			files := attach.Store{Blobs: &blob.Store{Broker: s.Conn}, Scope: func(events.Mail) string { return "" }}
+			files := attach.Store{Blobs: &blob.Store{Broker: s.Conn}}
 			s.write("zelda", "support", "1", "before", inThread)
 			s.take()
 			s.write("zelda", "support", "2", "answered", inThread)

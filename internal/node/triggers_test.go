@@ -198,7 +198,7 @@ func TestPlainHTTP(t *testing.T) {
 		const post, get = "POST /seats/support/mail", "GET /seats/support/completions/"
 		d.api(get+"a%2Fb?wait=1s", "", `404 .*NOT_FOUND`)
 		d.api(post, `{"text":"slow"}`, `202 {"id":"a/b","mailSequence":"\d+","completion":null}`, "Idempotency-Key", "a/b", "Reply-To", "slack:C1")
-		d.api(post+"?wait=1s", `{}`, `202 .*"completion":null`, "Idempotency-Key", "a/b")
+		d.api(post+"?wait=1s", `{"text":"slow"}`, `202 .*"completion":null`, "Idempotency-Key", "a/b")
 		d.api(get+"a%2Fb?wait=PT1M", "", `200 {"id":"a/b","completion":{"handle":"support",.*"epoch":"1".*re: slow`, "Authorization", "Bearer "+frontDeskReader)
 		d.expectPosts("C1", "")
 		d.api(post+"?wait=1m&type=external_notification&conversation=c", `{"text":"panic"}`, `200 .*"outcome":"failed"`)
@@ -223,7 +223,7 @@ func TestHTTPWaitLosesItsNode(t *testing.T) {
 		time.AfterFunc(time.Second, d.node.twin.Kill)
 		d.api(post, `{"text":"slow"}`, `202`, "Idempotency-Key", "k")
 		d.failOver()
-		completion := d.api(post, `{"text":"a copy"}`, `200 .*("completion".*re: slow.*)`, "Idempotency-Key", "k")[1]
+		completion := d.api(post, `{"text":"slow"}`, `200 .*("completion".*re: slow.*)`, "Idempotency-Key", "k")[1]
 		// The copy may be skipped only after its sender has had the answer.
 		same := strings.Replace(regexp.QuoteMeta(completion), `"skipped":false`, `"skipped":\w+`, 1)
 		d.api("GET /seats/support/completions/k", "", `200 .*`+same)

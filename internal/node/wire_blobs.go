@@ -21,9 +21,7 @@ func (n *Node) blobs() *blob.Store {
 
 // wireAttachments takes files with mail, gives them to turns, and removes them once they have expired.
 func (n *Node) wireAttachments(memories *memory.Memories, allowances allowances, notices *notify.Service) (*attach.Store, module) {
-	files := &attach.Store{
-		Blobs: n.blobs(), Allowance: allowances.check, Screen: notices.Screen, Scope: memories.ScopeOf,
-	}
+	files := &attach.Store{Blobs: n.blobs(), Allowance: allowances.check, Screen: notices.Screen}
 	memories.ForgotTurn = append(memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
 		_ = files.Remove(ctx, e.Handle, e.EventIDs...) // else they expire
 	})

@@ -82,6 +82,7 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 
 	worker.Hooks.Hider = n.hider
 	worker.Hooks.ParkedOwner = parked.ParkedOwner
+	worker.Hooks.Digests = n.mailDigests()
 	for _, m := range n.modules {
 		m.worker.addTo(worker)
 	}

@@ -49,7 +49,7 @@ func (w *Worker) dropIfBlocked(ctx context.Context, holder commands.Tenure, t tr
 	alone := []string{m.ID}
 	err = w.Ledger.Complete(ctx, holder, events.TurnCompleted{
 		Handle: m.Handle, EventIDs: alone, WorkKey: WorkKey(alone), Epoch: holder.Epoch, Owner: holder.Owner,
-		Outcome: events.OutcomeStopped, Why: whyBlocked, Origins: originsOf([]trigger{t}),
+		Outcome: events.OutcomeStopped, Why: whyBlocked, Origins: originsOf([]trigger{t}), DigestsByID: w.Hooks.Digests.Of(ctx, m),
 		// An erasure finds the mail's files through this.
 		Detail: &events.TurnDetail{Chains: []string{m.ChainAt(t.seq)}, Root: true, Conversation: m.Conversation, Type: m.Type, From: []string{m.Author()}},
 	})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 )
 
 // skipCompleted settles the triggers that need no turn: their work is done (K1, K2), they are parked, or a job has
@@ -74,17 +75,30 @@ func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, b batch, all []
 	return todo, proceed
 }
 
-// parkCompletedForOthers parks the triggers whose record is that of another's mail, and returns the rest of done. It
+// parkCompletedForOthers parks the triggers whose record is that of other mail, and returns the rest of done. It
 // returns proceed if anything is left of the batch's total.
 func (w *Worker) parkCompletedForOthers(ctx context.Context, in *mailbox, b batch, done []completed, total int) (own []completed, v disposition) {
-	var foreign []trigger
+	var foreign []clash
 	for _, d := range done {
-		if completedForOther(d.mail, d.by) {
-			warnOfSource(w.log(in.m, []trigger{d.trigger}), d.mail, d.by)
-			foreign = append(foreign, d.trigger)
-		} else {
-			own = append(own, d)
+		verdict, err := w.completionSays(ctx, d.mail, d.by)
+		if err != nil {
+			in.logOwnerUnread(d.trigger, err)
+			return nil, unasked
 		}
+
+		log := w.log(in.m, []trigger{d.trigger})
+		if why := (mailid.Evidence{Completed: verdict}).Refusal(); why != "" {
+			warnOfSource(log, d.mail, d.by)
+			foreign = append(foreign, clash{d.trigger, why})
+
+			continue
+		}
+
+		// To park it would store an erased customer's words again, or report work as failed that is done.
+		if verdict == mailid.Unproven && w.Hooks.Digests.Key != nil {
+			log.Warn("mail_repeat_unproven", "do", "if this is new work, send it again with a new id")
+		}
+		own = append(own, d)
 	}
 
 	return own, w.parkForeign(ctx, in, b, foreign, total)

@@ -9,7 +9,9 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/mail/idowner"
 	"github.com/seat-tenure/tenure/projections/erasure"
 )
 
@@ -26,9 +28,6 @@ type Erasures interface {
 	// ErasingChain reports whether the first erasure that named a chain is still under way.
 	ErasingChain(chain string) bool
 }
-
-// whyErased is all that the completion of erased mail says.
-const whyErased = "its customer was erased"
 
 func (w *Worker) erased(handle string, mail, chains []string) bool {
 	return w.Erasures != nil && Erased(w.Erasures, handle, mail, chains)
@@ -131,21 +130,33 @@ func (x *Inboxes) StopErased(ctx context.Context) error {
 }
 
 // Discard is the function Discard for a seat that this node holds at epoch.
-func (x *Inboxes) Discard(ctx context.Context, handle string, epoch uint64, ids []string) error {
+func (x *Inboxes) Discard(ctx context.Context, handle string, epoch uint64, mail map[string]events.MailDigests) error {
 	b, err := x.held(handle, epoch)
 	if err != nil {
 		return err
 	}
-	return Discard(ctx, b.main.worker.Ledger, b.main.m.Tenure, ids)
+	return Discard(ctx, b.main.worker.Ledger, b.main.m.Tenure, mail)
+}
+
+// Discard is the function Discard for mail that is at hand.
+func (w *Worker) Discard(ctx context.Context, t commands.Tenure, mail ...events.Mail) error {
+	digests := w.Hooks.Digests.Of(ctx, mail...)
+	byID := map[string]events.MailDigests{}
+	for _, m := range mail {
+		byID[m.ID] = events.MailDigests{Owner: digests[m.ID].Owner}
+	}
+
+	return Discard(ctx, w.Ledger, t, byID)
 }
 
 // Discard completes erased mail that has no completion, so that it does not run if it is delivered again, and so that
-// nobody waits for it.
-func Discard(ctx context.Context, ledger Ledger, t commands.Tenure, ids []string) error {
-	for _, id := range ids {
+// nobody waits for it. mail has the digest of its owner by id, or zero where that is not known.
+func Discard(ctx context.Context, ledger Ledger, t commands.Tenure, mail map[string]events.MailDigests) error {
+	for _, id := range slices.Sorted(maps.Keys(mail)) {
 		alone := []string{id}
 		err := ledger.Complete(ctx, t, events.TurnCompleted{
-			Handle: t.Lease.ID, EventIDs: alone, WorkKey: WorkKey(alone), Epoch: t.Epoch, Owner: t.Owner, Outcome: events.OutcomeStopped, Why: whyErased,
+			Handle: t.Lease.ID, EventIDs: alone, WorkKey: WorkKey(alone), Epoch: t.Epoch, Owner: t.Owner, Outcome: events.OutcomeStopped,
+			Why: idowner.WhyErased, DigestsByID: mail,
 		})
 		if err != nil && !errors.Is(err, errUnledgered) {
 			return err
@@ -156,17 +167,52 @@ func Discard(ctx context.Context, ledger Ledger, t commands.Tenure, ids []string
 
 // skipErased settles the triggers of erased customers, and returns the rest with proceed.
 func (w *Worker) skipErased(ctx context.Context, in *mailbox, b batch, all []trigger) (rest []trigger, v disposition) {
-	gone, rest := w.splitErased(all)
+	var gone []trigger
+	for _, t := range all {
+		switch hers, err := in.isErased(ctx, b, t); {
+		case err != nil:
+			in.logOwnerUnread(t, err)
+			return nil, unasked
+		case hers:
+			gone = append(gone, t)
+		default:
+			rest = append(rest, t)
+		}
+	}
 	if len(gone) == 0 {
 		return all, proceed
 	}
 
 	_, own, err := in.splitContested(ctx, b, gone) // to complete another's id would end that mail too
-	if err != nil || Discard(ctx, w.Ledger, in.m.Tenure, idsOf(own)) != nil {
+	if err != nil || w.Discard(ctx, in.m.Tenure, mailOf(own)...) != nil {
 		return nil, unasked
 	}
 
 	return w.settleDropped(ctx, in, seqsOf(gone), slices.Concat(b.seen, b.seqs()), rest)
+}
+
+// isErased reports whether a trigger is an erased customer's. Another's mail that only has the id of hers is not, and is
+// parked for that id.
+func (b *mailbox) isErased(ctx context.Context, found batch, t trigger) (bool, error) {
+	w, m := b.worker, t.mail
+	switch {
+	case !w.erased(m.Handle, []string{m.ID}, []string{m.Baggage.Chain}):
+		return false, nil
+	case w.Erasures.HasChain(m.Baggage.Chain) || !mailid.MayClash(m):
+		return true, nil
+	}
+
+	c, done, err := w.Ledger.Completed(ctx, m.Handle, m.ID)
+	if err != nil {
+		return false, err
+	}
+	if done {
+		v, err := w.Hooks.Digests.AgainstRecord(ctx, mailid.Of(m), c)
+		return v != mailid.Taken, err
+	}
+	why, err := b.contested(ctx, found, t)
+
+	return why != mailid.InUse, err
 }
 
 // settleDropped settles the mail at ack, which gets no turn, and returns rest with proceed. read lists all that was read for their batch.

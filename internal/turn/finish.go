@@ -19,6 +19,7 @@ import (
 // finish performs the steps of an outcome. It stops at a step that leaves the mail to another try or another node.
 func (w *Worker) finish(ctx context.Context, a *attempt, o outcome) (v disposition) {
 	a.c = a.completion(o)
+	a.c.DigestsByID = w.Hooks.Digests.Of(context.WithoutCancel(ctx), mailOf(a.todo)...)
 	a.logEnding(o)
 	for _, s := range o.Steps {
 		if v = w.perform(ctx, a, o, s); v != proceed && v != nakked && v != held {

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/mail/idowner"
 )
 
 // Delivery is a message for the reply address of some work. It may be offered more than once, and by several nodes.
@@ -87,6 +88,8 @@ type Hooks struct {
 	// ParkedOwner returns the owner of the parked mail with that id, if there is one that lay before a position.
 	// The caller holds the seat at epoch.
 	ParkedOwner func(ctx context.Context, handle string, epoch uint64, id string, before uint64) (_ mailid.Owner, parked bool, _ error)
+	// Digests tell a repeat of completed mail from other mail with its id.
+	Digests idowner.Digests
 	// NoOpening reports whether a seat's role wants nothing of its memory at the start of a turn. It does not block.
 	NoOpening func(handle string) bool
 

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
@@ -40,8 +41,8 @@ type Jobs interface {
 	// Keep stores mail for the person who has its conversation, and reports whether it has. Then the mail needs no turn.
 	// The error is job.ErrFull if there is no room.
 	Keep(ctx context.Context, m job.Arrival) (bool, error)
-	// KeptFrom returns the sender and the conversation of the mail with that id, if a taking has it. It must not block.
-	KeptFrom(handle, id string) (sender, conversation string, kept bool)
+	// KeptFrom returns the owner of the mail with that id, if a taking has it. It must not block otherwise.
+	KeptFrom(ctx context.Context, handle, id string) (_ mailid.Owner, kept bool, _ error)
 
 	// Enqueue orders the reply to the mail at seq with the posts of jobs and people (docs/design/channels.md), and returns it
 	// with Written and Clear set. It must not block.

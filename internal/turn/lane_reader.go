@@ -160,7 +160,7 @@ func (l *lanes) sort(ctx context.Context, b *mailbox, msg events.Message) dispos
 		mail = events.Mail{}
 	}
 	m.ID, m.Chain, m.Answer = mail.ID, mail.Baggage.Chain, mail.Type == events.A2AMessage
-	m.Contested = !l.claims.Add(mail.ID, mailid.Of(mail))
+	m.Claim = l.claims.Add(mail.ID, mailid.Of(mail))
 	if size := sizeOf(&msg); l.cached+size <= maxCached {
 		m.Message, l.cached = &msg, l.cached+size
 	}
@@ -215,7 +215,7 @@ func (l *lanes) refresh(m *lane.Mail) bool {
 }
 
 func (l *lanes) forget(m *lane.Mail) {
-	if !m.Contested {
+	if !m.Claim.Foreign() {
 		l.claims.Remove(m.ID)
 	}
 	l.cached -= sizeOf(m.Message)

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
@@ -64,7 +65,11 @@ type plainJobs struct {
 func (plainJobs) Taken(_, _ string) bool                          { return false }
 func (plainJobs) WasTaken(_, _ string) bool                       { return false }
 func (plainJobs) Keep(context.Context, job.Arrival) (bool, error) { return false, nil }
-func (plainJobs) KeptFrom(_, _ string) (_, _ string, kept bool)   { return "", "", false }
+
+func (plainJobs) KeptFrom(context.Context, string, string) (mailid.Owner, bool, error) {
+	return mailid.Owner{}, false, nil
+}
+
 func (plainJobs) Enqueue(d turn.Delivery, _ uint64) turn.Delivery { return d }
 func (plainJobs) Dequeue(context.Context, turn.Delivery, error)   {}
 func (plainJobs) RunEnd() events.TurnRun                          { return events.TurnRun{} }

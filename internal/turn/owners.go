@@ -20,7 +20,22 @@ type ownedID struct {
 	owner mailid.Owner
 }
 
-// parkContested parks the triggers whose id belongs to another's unfinished mail, and returns the rest with proceed.
+// A clash is a trigger whose id belongs to other mail, with the reason for which it is parked.
+type clash struct {
+	trigger
+	why string
+}
+
+func mailOf(all []trigger) []events.Mail {
+	mail := make([]events.Mail, len(all))
+	for i, t := range all {
+		mail[i] = t.mail
+	}
+
+	return mail
+}
+
+// parkContested parks the triggers whose id belongs to other unfinished mail, and returns the rest with proceed.
 // It comes before all that completes mail without a turn, since that would end the other mail too.
 func (w *Worker) parkContested(ctx context.Context, in *mailbox, b batch, all []trigger) (rest []trigger, v disposition) {
 	foreign, rest, err := in.splitContested(ctx, b, all)
@@ -32,20 +47,24 @@ func (w *Worker) parkContested(ctx context.Context, in *mailbox, b batch, all []
 }
 
 // splitContested sorts triggers by whether they are contested. It logs its error.
-func (b *mailbox) splitContested(ctx context.Context, found batch, all []trigger) (foreign, own []trigger, _ error) {
+func (b *mailbox) splitContested(ctx context.Context, found batch, all []trigger) (foreign []clash, own []trigger, _ error) {
 	for _, t := range all {
-		switch contested, err := b.contested(ctx, found, t); {
+		switch why, err := b.contested(ctx, found, t); {
 		case err != nil:
-			b.log().Warn(logMailUnread, "mail_seq", t.seq, keyErr, fmt.Errorf("look up the owner of the mail's id: %w", err))
+			b.logOwnerUnread(t, err)
 			return nil, nil, err
-		case contested:
-			foreign = append(foreign, t)
+		case why != "":
+			foreign = append(foreign, clash{t, why})
 		default:
 			own = append(own, t)
 		}
 	}
 
 	return foreign, own, nil
+}
+
+func (b *mailbox) logOwnerUnread(t trigger, err error) {
+	b.log().Warn(logMailUnread, "mail_seq", t.seq, keyErr, fmt.Errorf("look up the owner of the mail's id: %w", err))
 }
 
 // parkOtherType parks mail of a type that runs no turn. If its id is another's, it must not be answered under that id.
@@ -57,13 +76,19 @@ func (w *Worker) parkOtherType(ctx context.Context, in *mailbox, b batch, t trig
 	return w.park(ctx, in, b.message(t.seq), t.mail, fmt.Sprintf("mail of type %q runs no turn", runner.Clip(t.mail.Type, maxMailType)))
 }
 
-// parkForeign parks triggers that have another's id. It returns proceed if they are not all of the batch's total.
-func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, foreign []trigger, total int) disposition {
-	if len(foreign) == 0 {
+// parkForeign parks triggers that have the id of other mail. It returns proceed if they are not all of the batch's total.
+func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, clashes []clash, total int) disposition {
+	if len(clashes) == 0 {
 		return proceed
 	}
 
-	othersLeft := len(foreign) < total
+	var foreign []trigger
+	why := map[uint64]string{}
+	for _, c := range clashes {
+		foreign = append(foreign, c.trigger)
+		why[c.seq] = c.why
+	}
+
 	read := slices.Concat(b.seen, b.seqs())
 	foreign, v := in.skipParked(ctx, foreign, read)
 	if v == proceed {
@@ -75,55 +100,58 @@ func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, foreign 
 
 	v = acked
 	for _, t := range foreign {
-		if v = w.park(ctx, in, b.message(t.seq), t.mail, mailid.InUse); v != acked && v != held {
+		if v = w.park(ctx, in, b.message(t.seq), t.mail, why[t.seq]); v != acked && v != held {
 			return v
 		}
 	}
-	if othersLeft {
+	if len(clashes) < total {
 		return proceed
 	}
 
 	return v
 }
 
-// contested reports whether a trigger's id belongs to another's mail that has no completion: it waits, runs, is kept
-// for a person, or is parked.
-func (b *mailbox) contested(ctx context.Context, found batch, t trigger) (bool, error) {
+// contested returns why a trigger is to be parked if its id belongs to other mail that has no completion: that waits,
+// runs, is kept for a person, or is parked.
+func (b *mailbox) contested(ctx context.Context, found batch, t trigger) (why string, _ error) {
 	if !mailid.Chosen(t.mail) {
-		return false, nil
+		return "", nil
 	}
 
 	e, err := b.places(found, t).Read(ctx)
-	if err != nil || !mailid.Whose(e).Foreign() { // skipCompleted asks the ledger about the rest
-		return false, err
+	if err != nil || e.Refusal() == "" { // skipCompleted asks the ledger about the rest
+		return "", err
 	}
 
 	// The other mail may be the one that is wrong. The ledger's leader is asked, since this node's copy may lag.
 	c, done, err := b.worker.Ledger.Completed(ctx, t.mail.Handle, t.mail.ID)
+	if err == nil && done {
+		e.Completed, err = b.worker.completionSays(ctx, t.mail, c)
+	}
 	if err != nil {
-		return false, err
+		return "", err
 	}
 
-	e.Completed = mailid.Free
-	if done {
-		e.Completed = completionSays(t.mail, c)
-	}
-
-	return mailid.Whose(e).Foreign(), nil
-}
-
-// completedForOther reports whether c is the record of another's mail with the id of m.
-func completedForOther(m events.Mail, c events.TurnCompleted) bool {
-	return mailid.Whose(mailid.Evidence{Completed: completionSays(m, c)}).Foreign()
+	return e.Refusal(), nil
 }
 
 // completionSays returns what c, which completes the id of m, says about that id.
-func completionSays(m events.Mail, c events.TurnCompleted) mailid.Verdict {
+func (w *Worker) completionSays(ctx context.Context, m events.Mail, c events.TurnCompleted) (mailid.Verdict, error) {
 	if !mailid.Chosen(m) || c.EventID != m.ID {
-		return mailid.Own
+		return mailid.Own, nil
 	}
 
-	return mailid.Of(m).AgainstRecord(c)
+	nameless := c.Digests.Owner == "" && (c.Erased || c.Why == idowner.WhyErased)
+	switch v, err := w.Hooks.Digests.AgainstRecord(ctx, mailid.Of(m), c); {
+	case err != nil || v.Foreign():
+		return v, err
+	case c.Detail != nil && slices.Contains(c.Detail.Chains, m.Baggage.Chain): // it completes this very message
+		return mailid.Own, nil
+	case nameless && mailid.MayClash(m): // it may be anybody's
+		return mailid.Taken, nil
+	default:
+		return v, nil
+	}
 }
 
 // places returns where the holder looks for unfinished mail with a trigger's id.
@@ -132,13 +160,13 @@ func (b *mailbox) places(found batch, t trigger) idowner.Places {
 	own := mailid.Of(t.mail)
 
 	return idowner.Places{
-		Kept: func(context.Context) (mailid.Verdict, error) {
+		Kept: func(ctx context.Context) (mailid.Verdict, error) {
 			if w.Jobs == nil {
 				return mailid.Free, nil
 			}
-			sender, conversation, kept := w.Jobs.KeptFrom(t.mail.Handle, t.mail.ID)
+			first, kept, err := w.Jobs.KeptFrom(ctx, t.mail.Handle, t.mail.ID)
 
-			return own.Against(mailid.Owner{Sender: sender, Conversation: conversation}, kept), nil
+			return own.Against(first, kept), err
 		},
 		Parked: func(ctx context.Context) (mailid.Verdict, error) {
 			replayed := found.message(t.seq).Header.Get(events.HeaderReplayOf) != "" // an operator has chosen among the parked
@@ -157,8 +185,8 @@ func (b *mailbox) places(found batch, t trigger) idowner.Places {
 // out when they read the mail. Without them, each open message is read once in a tenure.
 func (b *mailbox) firstWaiting(ctx context.Context, found batch, t trigger) (mailid.Verdict, error) {
 	if b.run != nil {
-		if slices.ContainsFunc(b.run.Mail, func(m *lane.Mail) bool { return m.Seq == t.seq && m.Contested }) {
-			return mailid.Taken, nil
+		if i := slices.IndexFunc(b.run.Mail, func(m *lane.Mail) bool { return m.Seq == t.seq }); i >= 0 {
+			return b.run.Mail[i].Claim, nil
 		}
 
 		return mailid.Own, nil

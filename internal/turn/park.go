@@ -43,7 +43,7 @@ func (w *Worker) parkUnreadable(ctx context.Context, b *mailbox, msg events.Mess
 func (b *mailbox) apologize(ctx context.Context, t trigger, outcome events.TurnOutcome, why string, seen []uint64) disposition {
 	w := b.worker
 	c := events.TurnCompleted{Handle: b.seat(), EventIDs: []string{t.mail.ID}, Outcome: outcome, Why: why}
-	if why == mailid.InUse { // a post is sent once for each id, and that of the mail is for its owner's reply
+	if mailid.CameSecond(why) { // a post is sent once for each id, and that of the mail is for its owner's reply
 		c.EventIDs = []string{events.DigestAll(t.mail.ID, strconv.FormatUint(t.seq, 10))}
 	}
 	if !w.posts(t.mail, c) {

@@ -35,7 +35,7 @@ func (w *Worker) Transcribe(ctx context.Context, tenure commands.Tenure, p Perso
 		return err
 	}
 	if w.erased(m.Handle, []string{m.ID}, []string{m.Baggage.Chain}) {
-		return Discard(ctx, w.Ledger, tenure, []string{m.ID})
+		return w.Discard(ctx, tenure, m)
 	}
 	if w.Scope != nil { // the role may have been given a scope since
 		m.Baggage.Scope = w.Scope(m)
@@ -46,6 +46,7 @@ func (w *Worker) Transcribe(ctx context.Context, tenure commands.Tenure, p Perso
 	w.startRecord(ctx, t, tenure.Owner)
 	a.recordInput("")
 	c := p.completion(tenure, t)
+	c.DigestsByID = w.Hooks.Digests.Of(ctx, m)
 	if r := t.recording; r != nil {
 		if t.Recollection != nil {
 			r.Keep(t.Recollection.Scope(), m.Conversation, events.ExchangeKept{Messages: w.Records.PersonExchange(t.Request, p.Note()), Knew: t.Knew})

@@ -101,6 +101,7 @@ func Bare(e events.TurnCompleted) events.TurnCompleted {
 	bare := events.TurnCompleted{
 		Handle: e.Handle, EventID: e.EventID, EventIDs: e.EventIDs, WorkKey: e.WorkKey, Epoch: e.Epoch, Owner: e.Owner,
 		Outcome: e.Outcome, Attempts: e.Attempts, Next: e.Next, Erased: true,
+		Digests: events.MailDigests{Owner: e.Digests.Owner}, // or another's mail with the id would pass for a repeat
 	}
 	if d := e.Detail; d != nil {
 		bare.Detail = &events.TurnDetail{Chains: d.Chains, Root: d.Root, Type: d.Type, Began: d.Began, Usage: d.Usage, Retries: slices.Clone(d.Retries)}

@@ -268,17 +268,23 @@ func (f *markedFleet) eraseAndCheckReceipts(visitor string) {
 	}
 }
 
+// wantRefusedAsErased sends mail with an erased mail's id.
+func (f *markedFleet) wantRefusedAsErased(p *running, flags ...string) {
+	f.t.Helper()
+	if out, errs, code := p.tenure(append([]string{"send", "desk"}, flags...)...); code == 0 || !strings.Contains(errs, "was erased") {
+		f.t.Errorf("erased mail that is sent again exits with %d, and gets\n%s%s", code, out, errs)
+	}
+}
+
 // checkComingBack checks that erased mail neither runs again nor gives its reply away, and that new mail is served.
 func (f *markedFleet) checkComingBack() {
-	f.node.must(nil, "send", "desk", "--id", "pass-a", "--conversation", "again", "--data", `{"text":"second try"}`, "--reply-to", "callback:shop")
+	f.wantRefusedAsErased(f.node, "--id", "pass-a", "--conversation", "again", "--data", `{"text":"second try"}`, "--reply-to", "callback:shop")
 	f.node.must(nil, "send", "desk", "--conversation", "again", "--data", `{"text":"afterwards"}`, "--reply-to", "callback:shop")
 	fleettest.Eventually(f.t, time.Minute, "later mail is answered", func() bool { return f.posted.Count("afterwards") > 0 })
 	if posted, _ := f.posted.From(0); f.posted.Count(erasedMark) != 1 || len(posted) != 3 {
 		f.t.Errorf("callbacks: %q", posted)
 	}
-	if out := f.node.must(nil, "send", "desk", "--id", "note-a", "--wait"); !regexp.MustCompile(`reply +erased`).MatchString(out) {
-		f.t.Errorf("erased mail that is sent again gets\n%s", out)
-	}
+	f.wantRefusedAsErased(f.node, "--id", "note-a", "--wait")
 	sweep{"the web chat": f.write("w2", "back again")}.wantNo(f.t, erasedMark, "when the visitor returns")
 }
 
@@ -309,9 +315,7 @@ func (f *markedFleet) checkRestores(older, newer string) {
 	if kept := restored.holding(keptMark); !slices.Contains(kept, "completion") || !slices.Contains(kept, "memory") {
 		f.t.Errorf("after a restore, the other customer is only in %v", kept)
 	}
-	if out := p.must(nil, "send", "desk", "--id", "pass-a", "--wait"); !regexp.MustCompile(`reply +erased`).MatchString(out) {
-		f.t.Errorf("after a restore, erased mail that is sent again gets\n%s", out)
-	}
+	f.wantRefusedAsErased(p, "--id", "pass-a", "--wait")
 	p.must(nil, "audit")
 	p.stop()
 	sweepFiles(f.t, servers[0][1]).wantNo(f.t, erasedMark, "on the disk after a restore")

@@ -122,10 +122,10 @@ func TestCase4StoppedPastItsTTL(t *testing.T) {
 	if second == nil {
 		t.Fatalf("the heir's second call has no answer:\n%s", all)
 	}
-	heir.must(nil, "send", "sink", "--id", second[1], "--wait") // whoever has the sink by now
+	heir.must(nil, "send", "sink", "--wait") // behind the calls' mail, whoever has the sink by now
 	sinks := victim.Log.Count(`msg=turn_started seat=sink`) + heir.Log.Count(`msg=turn_started seat=sink`)
-	if sinks != 2 {
-		t.Errorf("the sink started %d turns, want 2: one for each of the two calls", sinks)
+	if sinks != 3 {
+		t.Errorf("the sink started %d turns, want 3: one for each of the two calls, and the last mail's", sinks)
 	}
 	heir.must(nil, "audit")
 }

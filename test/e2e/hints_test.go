@@ -15,7 +15,7 @@ func TestHints(t *testing.T) {
 	node.awaitHeld(0, 2, startLimit)
 	for _, c := range []struct{ line, stdout, stderr string }{
 		{"send show --id x --data 1 '--wait=2 min'", "done", ""},
-		{"send show --id x --data 2 --wait -o jsonl", `"skipped":true`, "this mail is skipped"},
+		{"send show --id x --data 1 --wait -o jsonl", `"skipped":true`, "this mail is skipped"},
 		{"seat pause env --reason test", "", ""},
 		{"send env --id y", "sent", ""},
 		{"send env --id y", "sent", "can run in its place"},

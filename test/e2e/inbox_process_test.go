@@ -74,7 +74,7 @@ func TestPlainNATSPublish(t *testing.T) {
 	publish("misspelt", "task_asigned", `{}`)
 	publish("order-2", events.ExternalNotification, `{}`)
 	var got completionJSON
-	p.must(&got, "send", "writer", "--id", "order-1", "--wait", "-o", "json")
+	p.must(&got, "send", "writer", "--id", "order-1", "--text", "hello", "--wait", "-o", "json")
 	if c := got.Completion; c == nil || c.Outcome != "done" || c.Attempts != 1 {
 		t.Errorf("order-1: %+v", c)
 	}

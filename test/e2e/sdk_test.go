@@ -139,7 +139,7 @@ roles:
 
 	c := start("c")
 	j := c.jobEnd(id)
-	done := c.must(nil, "send", "clerk", "--id", id+".finished", "--wait", "-o", "json")
+	done := c.must(nil, "send", "clerk", "--id", "order", "--data", `{"text":"We need paper."}`, "--wait", "--follow", "-o", "json")
 	if *j.Outcome != model.JobOutcomeMade || !strings.Contains(done, `"reply": "The paper is ordered."`) {
 		t.Errorf("the job is %s, and its turn %s", j.raw, done)
 	}

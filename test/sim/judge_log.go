@@ -47,7 +47,7 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 	case events.ReplyAttempted:
 		j.takings.attempts[r.Seq] = at
 	case events.MailParked:
-		if e.Reason == mailid.InUse { // it settles nothing of the mail whose id it has
+		if mailid.CameSecond(e.Reason) { // it settles nothing of the mail whose id it has
 			j.parkedForID(e)
 			return
 		}

@@ -1,6 +1,7 @@
 package upgrade_test
 
 import (
+	"fmt"
 	"net/http"
 	"os"
 	"regexp"
@@ -105,7 +106,11 @@ func (c *customers) finish(name string) {
 	c.email(name + "-again")
 
 	c.do("erasure show "+c.erasures[name], "request-"+name)
-	c.do("send keeper --id "+name+" --wait -o json", `"erased": true`)
+	out, err := c.try(c.t.Context(), c.build, "send keeper --id "+name+" --wait -o json")
+	refused := strings.Contains(fmt.Sprint(out, err), "was erased") && c.build == current
+	if !refused && (err != nil || !strings.Contains(out, `"erased": true`)) {
+		c.t.Errorf("under %s, erased mail that is sent again gets %s, %v", c.build, out, err)
+	}
 	if history := c.do("event export"); strings.Contains(history, "erased-"+name) || !strings.Contains(history, "chat:kept") {
 		c.t.Errorf("under %s, the export must name the sender who was kept, and not erased-%s", c.build, name)
 	}

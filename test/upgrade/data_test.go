@@ -68,7 +68,12 @@ func (n *node) wantMail(release build) {
 		n.stop(syscall.SIGTERM).start(current).ready()
 	}
 	n.do("seat resume idle --reason back")
-	n.do("send idle --id done")
+
+	// It is a repeat if the release has left the record of its turn, and is refused otherwise.
+	out, err := n.try(n.t.Context(), n.build, "send idle --id done")
+	if err != nil && !strings.Contains(fmt.Sprint(out, err), "no longer known") {
+		n.t.Errorf("a repeat of completed mail gets %s, %v", out, err)
+	}
 	n.do("send idle --id last --wait")
 	if got, want := n.lines("idle"), []string{"done", "w1", "w2", "last"}; !slices.Equal(got, want) {
 		n.t.Errorf("the seat worked on %q, want %q", got, want)

@@ -54,7 +54,7 @@ func (c *cli) sendCommand() *cobra.Command {
 		Short: "send mail to a seat, and wait for the answer",
 		Long: `Sends mail to a seat's inbox. The mail is kept even if no node holds the seat now. If you
 send it again with the same --id, only one of the two is completed, and the other is
-skipped. A turn that a crash interrupts still runs again.
+skipped. Other data under that id is refused. A turn that a crash interrupts still runs again.
 
 --data is the content of the mail: JSON, @FILE, or - for stdin. --text TEXT is short for
 --data '{"text":"TEXT"}', and needs no JSON quoting. --attach adds a file; a mail can have
@@ -151,9 +151,10 @@ func (c *cli) submit(cmd *cobra.Command, handle string, f sendFlags, mutation st
 	}
 	var unseen error
 	if f.wait > 0 {
+		data, _ := variables["data"].(json.RawMessage) // a schedule's run has none
 		w := turnWait{
 			cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait, follow: f.follow,
-			from: f.from, conversation: f.conversation, choseID: f.namesOwner,
+			from: f.from, conversation: f.conversation, content: storedContent(data, f.uploads), choseID: f.namesOwner,
 		}
 		if unseen = w.runOwn(cmd.Context()); isRefusal(unseen) {
 			return unseen

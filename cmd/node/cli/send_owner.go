@@ -2,13 +2,18 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/mail/links"
 )
 
 // A result that is in hand is not given up for one failed check, or for a node that has yet to read it.
@@ -23,7 +28,9 @@ func (w *turnWait) runOwn(ctx context.Context) error {
 	if !w.choseID {
 		return w.run(ctx)
 	}
-	check := func() error { return w.client.OthersID(ctx, w.handle, w.sent.ID, w.from, w.conversation, w.follow) }
+	check := func() error {
+		return w.client.OthersID(ctx, w.handle, w.sent.ID, w.from, w.conversation, w.content, w.follow)
+	}
 	if err := check(); isRefusal(err) {
 		return err
 	}
@@ -44,5 +51,22 @@ func (w *turnWait) runOwn(ctx context.Context) error {
 
 func isRefusal(err error) bool {
 	told, ok := errors.AsType[*client.APIError](err)
-	return ok && strings.Contains(told.Message, mailid.InUse)
+	return ok && (strings.Contains(told.Message, mailid.InUse) || strings.Contains(told.Message, mailid.OtherData))
+}
+
+// storedContent returns the content of a mail as the node stores it, which is without links. It is "" for data that GraphQL
+// does not pass on as it is, such as an object that has a key twice.
+func storedContent(data json.RawMessage, uploads []client.Upload) string {
+	if !jsontext.Value(data).IsValid() {
+		return ""
+	}
+
+	var files []events.Attachment
+	for _, u := range uploads {
+		stored, _ := links.Strip(u.Data)
+		files = append(files, events.Attachment{Digest: blob.Digest(stored)})
+	}
+	stored, _ := links.Strip(data)
+
+	return mailid.ContentOf(stored, files)
 }

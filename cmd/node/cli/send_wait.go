@@ -75,6 +75,7 @@ type turnWait struct {
 	follow bool // through jobs and questions
 
 	from, conversation string // of the mail, if it has them
+	content            string // see storedContent
 	choseID            bool   // with --id
 
 	began    time.Time

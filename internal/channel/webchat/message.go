@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/texts"
 	"github.com/seat-tenure/tenure/internal/lib/bodylimit"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
+	"github.com/seat-tenure/tenure/internal/mail/intake"
 )
 
 const (
@@ -215,6 +216,9 @@ func (s *Server) store(ctx context.Context, r *request, who caller, party allowa
 		entry.Files = append(entry.Files, File{a.Name, a.Bytes})
 	}
 	_, err := s.deps.Intake.Submit(ctx, who.principal(), mail)
+	if errors.Is(err, intake.ErrIDInUse) {
+		return misused(http.StatusConflict, "Another message has this Idempotency-Key. Send this one with a new key.")
+	}
 	if err == nil {
 		err = s.deps.Store.Append(ctx, who.Visitor, entry)
 	}

@@ -147,7 +147,6 @@ func (r *rig) bootWith(ctx context.Context, store func(context.Context, events.M
 		},
 		Files: &attach.Store{
 			Blobs: &blob.Store{Broker: n.conn, Limit: func() int64 { return r.room }},
-			Scope: func(m events.Mail) string { return events.ScopeSender.Of(m, nil) },
 		},
 	})
 	hooks := hook.NewReceiver(hook.Deps{Company: current, Pages: map[string]http.Handler{"chat": server}, Ready: func() bool { return true }, Log: log})

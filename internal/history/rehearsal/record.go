@@ -72,7 +72,7 @@ func recordOf(attempts []steps.Attempt) (record, error) {
 			return r, errCut
 		}
 		for i := range e.Attachments { // the record leaves out where they are
-			e.Attachments[i].Scope, e.Attachments[i].Mail = r.Scope, e.ID
+			e.Attachments[i].Mail = e.ID
 		}
 		r.mail = append(r.mail, e)
 	}

@@ -169,6 +169,7 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 		c := completion(t, j.Mail[e.N].EventIDs, j.Mail[e.N].Attempts)
 		c.Reply, c.Next = job.Reply(j.ID()), job.FinishedID(j.ID())
 		c.Detail = detail(j, "")
+		c.DigestsByID = j.Mail[e.N].Digests
 		if e.N == 0 && j.Previous == "" { // the node died before it recorded the turn that began the job
 			if c.Detail.Root = j.Baggage.Hops == 0; j.Sender != "" {
 				c.Detail.From = []string{j.Sender}

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -64,9 +65,9 @@ func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
 	return kept && err == nil, err
 }
 
-// KeptFrom returns the sender and the conversation of the mail with that id, if a taking has kept it.
-func (h *Host) KeptFrom(handle, id string) (sender, conversation string, kept bool) {
-	return jobstore.KeptFrom(h.Records.Jobs(handle), id)
+// KeptFrom returns the owner of the mail with that id, if a taking has kept it.
+func (h *Host) KeptFrom(ctx context.Context, handle, id string) (_ mailid.Owner, kept bool, _ error) {
+	return h.reader().KeptIn(ctx, h.Records.Jobs(handle), id)
 }
 
 // rewind returns the takings of a mail's conversation, once those that would claim it by its position are known to mean this MAIL.
@@ -91,7 +92,7 @@ func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Reco
 	kept := job.Message(j, e.N)
 	m, err := d.reader().Said(ctx, j, kept)
 	if errors.Is(err, events.ErrNotFound) { // an erasure has removed it
-		return turn.Discard(ctx, d.Worker.Ledger, t, []string{kept.ID})
+		return d.Worker.Discard(ctx, t, events.Mail{Handle: j.Handle, ID: kept.ID, Sender: kept.Sender, Conversation: j.Conversation})
 	}
 	if err != nil {
 		return err
@@ -113,7 +114,7 @@ func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Reco
 // calls of a stopped turn and whoever waits for it all go by. The ledger stops a second copy.
 func (d *Deps) resend(ctx context.Context, t commands.Tenure, m events.Mail) error {
 	if d.erased(m) {
-		return turn.Discard(ctx, d.Worker.Ledger, t, []string{m.ID})
+		return d.Worker.Discard(ctx, t, m)
 	}
 	_, err := d.Shell.Send(ctx, m)
 	return err

@@ -45,6 +45,7 @@ func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bo
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	s := h.of(mail.Handle)
+	digests := h.Worker.Hooks.Digests.Of(ctx, mail)
 	for _, oldest := range asking {
 		_, err := s.update(ctx, oldest.Key, func(j job.Record) (_ job.Record, _ bool, err error) {
 			if taken = job.Names(&j, mail.ID); taken || !answers(j) {
@@ -52,7 +53,9 @@ func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bo
 			}
 			j.To = approval.Decider(c, j)
 			j, err = job.AnswerByMail(j, mail, human, utcNow())
-			taken = err == nil
+			if taken = err == nil; taken {
+				j.Mail[len(j.Mail)-1].Digests = digests
+			}
 			return j, taken, err
 		})
 		if errcode.Is(err, errcode.BadArguments) { // it gets a turn like other mail

@@ -142,7 +142,7 @@ func (a *attempt) join(ctx context.Context, e turn.TurnEnd) error {
 	if err != nil {
 		return err
 	}
-	mail := events.JobMail{EventIDs: e.Completion.EventIDs, Attempts: a.turn.Attempt, Context: events.JobData{Bytes: data}}
+	mail := events.JobMail{EventIDs: e.Completion.EventIDs, Attempts: a.turn.Attempt, Digests: e.Completion.DigestsByID, Context: events.JobData{Bytes: data}}
 	a.releases = append(a.releases, a.occupy(key))
 	_, err = a.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
 		switch {

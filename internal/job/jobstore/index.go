@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/broker/follow"
 )
@@ -62,19 +63,18 @@ func (x *Index) Keeps(ctx context.Context, handle, mailID string) (bool, error) 
 	return id != "", err
 }
 
-// KeptFrom is Keeps, and also returns the mail's sender and conversation.
-func (x *Index) KeptFrom(ctx context.Context, handle, mailID string) (sender, conversation string, kept bool, _ error) {
+// KeptFrom is Keeps, and also returns the mail's owner.
+func (x *Index) KeptFrom(ctx context.Context, handle, mailID string) (_ mailid.Owner, kept bool, _ error) {
 	id, err := x.findTaking(ctx, ofTaking{handle: handle, mail: mailID})
 	if err != nil || id == "" {
-		return "", "", false, err
+		return mailid.Owner{}, false, err
 	}
 	j, err := x.reader.Get(ctx, handle, id)
 	if err != nil {
-		return "", "", false, err
+		return mailid.Owner{}, false, err
 	}
-	sender, conversation, kept = KeptFrom([]*job.Record{&j}, mailID)
 
-	return sender, conversation, kept, nil
+	return x.reader.KeptIn(ctx, []*job.Record{&j}, mailID)
 }
 
 // Taken reports whether a person has a conversation of a seat.

@@ -3,10 +3,12 @@ package jobstore
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
@@ -50,16 +52,28 @@ func decodeSaid(subjects events.Subjects, handle string, data []byte) (events.Ma
 	return m, err
 }
 
-// KeptFrom returns the sender and the conversation of the mail with that id, if one of these jobs has kept it.
-func KeptFrom(jobs []*job.Record, id string) (sender, conversation string, kept bool) {
+// KeptIn returns the owner of the mail with that id, if one of these jobs has kept it. It reads nothing unless one has.
+func (r Reader) KeptIn(ctx context.Context, jobs []*job.Record, id string) (_ mailid.Owner, kept bool, _ error) {
 	for _, j := range jobs {
 		if j.Taking == nil || j.Conversation == "" { // it has expired, or was erased
 			continue
 		}
-		if m := job.KeptBefore([]*job.Record{j}, id); m.ID != "" {
-			return m.Sender, j.Conversation, true
+		m := job.KeptBefore([]*job.Record{j}, id)
+		if m.ID == "" {
+			continue
 		}
+
+		owner := mailid.Owner{Sender: m.Sender, Conversation: j.Conversation}
+		body, err := r.Load(ctx, *j, m.Body)
+		if err != nil && !errors.Is(err, events.ErrNotFound) {
+			return mailid.Owner{}, false, err
+		}
+		if said, err := decodeSaid(r.Store.Subjects(), j.Handle, body); err == nil { // the body goes once the mail has moved on
+			owner.Content = mailid.Of(said).Content
+		}
+
+		return owner, true, nil
 	}
 
-	return "", "", false
+	return mailid.Owner{}, false, nil
 }

@@ -39,8 +39,6 @@ const (
 // Store keeps the files of a fleet's mail. A nil Store leaves every file out.
 type Store struct {
 	Blobs *blob.Store
-	// Scope returns the memory scope of the work on a mail.
-	Scope func(events.Mail) string
 	// Screen, if not nil, returns what may be stored of a file.
 	Screen func(context.Context, []byte) ([]byte, error)
 	// Allowance, if not nil, decides whether the party of a mail may store another file.
@@ -74,7 +72,7 @@ func (s *Store) Add(ctx context.Context, mail *events.Mail, name, mediaType stri
 	}
 	a := events.Attachment{
 		Name: CleanName(name), Type: typeOf(mediaType, name, data), Bytes: int64(len(data)), Mail: mail.ID, Digest: blob.Digest(data),
-		Scope: s.Scope(*mail),
+		Scope: events.FilesOf(mail.Sender, mail.Conversation),
 
 		Charset: charsetOf(mediaType, data),
 	}
@@ -129,16 +127,21 @@ func groupOf(seat string, a events.Attachment) blob.Group {
 
 // Read returns a file of a seat's mail, and delays its expiry. It fails with events.ErrNotFound if that is gone.
 func (s *Store) Read(ctx context.Context, seat string, a events.Attachment) ([]byte, error) {
-	data, err := s.Peek(ctx, seat, a)
+	data, err := s.Blobs.Get(ctx, groupOf(seat, a), a.Digest)
 	if err == nil {
 		_ = s.Blobs.Touch(ctx, groupOf(seat, a)) // a full broker must not stop the turn
 	}
 	return data, err
 }
 
-// Peek is Read, but writes nothing.
-func (s *Store) Peek(ctx context.Context, seat string, a events.Attachment) ([]byte, error) {
-	return s.Blobs.Get(ctx, groupOf(seat, a), a.Digest)
+// Discard removes what Add has stored for mail that was refused. Other mail with its id keeps its files, unless that has
+// the same sender and conversation.
+func (s *Store) Discard(ctx context.Context, mail events.Mail) error {
+	if s == nil {
+		return nil
+	}
+
+	return s.Blobs.Remove(ctx, groupOf(mail.Handle, events.Attachment{Scope: events.FilesOf(mail.Sender, mail.Conversation), Mail: mail.ID}))
 }
 
 // Remove removes the files of a seat's mail with these ids.

@@ -29,7 +29,6 @@ func newStore(t *testing.T) *attach.Store {
 	t.Cleanup(func() { _ = m.Close() })
 	return &attach.Store{
 		Blobs: &blob.Store{Broker: m},
-		Scope: func(m events.Mail) string { return events.ScopeSender.Of(m, nil) },
 	}
 }
 
@@ -104,7 +103,7 @@ func TestAListReachesNoFileOfOtherMail(t *testing.T) {
 	adas := newMail("ada's")
 	bobs := newMail("bob's")
 	file := add(t, s, &adas, "a.txt", "", strings.NewReader("secret"))
-	if data, err := s.Read(t.Context(), "desk", delivered(t, adas).Attachments[0]); string(data) != "secret" || file.Scope != "sender:web:ada" {
+	if data, err := s.Read(t.Context(), "desk", delivered(t, adas).Attachments[0]); string(data) != "secret" || file.Scope != events.FilesOf(adas.Sender, adas.Conversation) {
 		t.Fatalf("in scope %q, its own mail reads %q, %v", file.Scope, data, err)
 	}
 	if _, err := s.Read(t.Context(), "colleague", file); !errors.Is(err, events.ErrNotFound) {

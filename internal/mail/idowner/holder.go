@@ -87,7 +87,7 @@ func (x *Holder) lastWith(ctx context.Context, handle, id string, before, read u
 		}
 
 		p, _ := r.Event.(events.MailParked)
-		ownsID := p.EventID == id && p.Reason != mailid.InUse && !p.Clipped
+		ownsID := p.EventID == id && !mailid.CameSecond(p.Reason) && !p.Clipped
 		if ownsID && p.MailSeq < before {
 			position = r.Seq
 		}

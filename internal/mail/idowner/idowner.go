@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/projections/erasure"
 )
 
 // maxParked bounds the parked mails with one id that are looked at.
@@ -19,6 +20,12 @@ const maxParked = 256
 
 // ErrOwnerUnread means that an id has a completion, but its owner could not be read.
 var ErrOwnerUnread = fmt.Errorf("%w: the record of the turn cannot be read, so it is not known whose it is", events.ErrUnavailable)
+
+// WhyErased is all that a completion says if an erasure has ended the mail before its turn did. No mask need cover it.
+const WhyErased = "its customer was erased"
+
+// Erased reports whether c is of an erased customer's mail.
+func Erased(c projections.Completion) bool { return c.Erased || c.Why == WhyErased }
 
 // A Place looks for mail with one id, on behalf of one owner.
 type Place func(context.Context) (mailid.Verdict, error)
@@ -55,22 +62,38 @@ type Records struct {
 		GetEach(ctx context.Context, st events.Stream, positions []uint64) ([]events.Message, error)
 	}
 	View func(ctx context.Context, fn func(projections.Reader) error) error
+	Digests
 }
 
 // Against returns what a completion of the view says to the owner o, for whom actor sends.
 func (r Records) Against(ctx context.Context, o mailid.Owner, actor string, c projections.Completion) (mailid.Verdict, error) {
 	d := cmp.Or(c.Detail, &events.TurnDetail{})
-	plainlyOwn := d.Conversation == o.Conversation && strings.Join(d.From, "\n") == cmp.Or(o.Sender, actor)
-	if c.Erased || plainlyOwn {
+	plainlyOwn := !Erased(c) && d.Conversation == o.Conversation && strings.Join(d.From, "\n") == cmp.Or(o.Sender, actor)
+	if plainlyOwn && (!o.Exact || r.sameData(ctx, o, c)) {
 		return mailid.Own, nil
 	}
 
 	e, ok := r.Completed(ctx, c) // the view does not keep the sender of each mail
-	if !ok {
+	switch {
+	case !ok && plainlyOwn && c.DataDigest == "":
+		return mailid.Unproven, nil
+	case !ok:
 		return mailid.Unknown, ErrOwnerUnread
+	case c.Erased:
+		e = erasure.Bare(e)
 	}
 
-	return o.AgainstRecord(e), nil
+	return r.AgainstRecord(ctx, o, e)
+}
+
+// sameData reports whether the view proves that c is of mail with the data of o.
+func (r Records) sameData(ctx context.Context, o mailid.Owner, c projections.Completion) bool {
+	if c.DataDigest == "" {
+		return false
+	}
+	key, err := r.key(ctx)
+
+	return err == nil && key.Digests(c.Handle, c.EventID, o).Data == c.DataDigest
 }
 
 // ParkedOwner returns the owner of the parked mail with that id, if that lay before a position and can still be replayed.
@@ -85,7 +108,7 @@ func (r Records) ParkedOwner(ctx context.Context, handle, id string, before uint
 	}
 
 	for _, p := range all {
-		if p.Reason == mailid.InUse || p.MailSeq >= before {
+		if mailid.CameSecond(p.Reason) || p.MailSeq >= before {
 			continue
 		}
 		e, ok := r.Parked(ctx, p)

@@ -30,7 +30,8 @@ type Ref struct {
 	// Stored says that this request has stored the mail, so the seat has it even where a bounded search does not find it.
 	Stored bool
 
-	sent *mailid.Owner // of the mail, if the caller has sent it; see RefOf
+	sent  *mailid.Owner // of the mail, if the caller has sent it; see RefOf
+	later bool          // the caller only says so, in a later request
 }
 
 // ErrPersonDecides means that work waits until a person approves a call, answers a question or replies herself.

@@ -41,8 +41,8 @@ type NextMail func(ctx context.Context, handle string, from uint64) (events.Mess
 
 // firstUse is the oldest mail that is known to have an id.
 type firstUse struct {
-	seq   uint64
-	owner uint64 // a hash
+	seq            uint64
+	owner, content uint64 // hashes
 }
 
 // NewIDs returns an empty index.
@@ -55,39 +55,52 @@ func NewIDs(subjects events.Subjects, next NextMail) *IDs {
 
 func (x *IDs) hash(a, b string) uint64 { return maphash.Comparable(x.seed, [2]string{a, b}) }
 
-// other reads the mail before a position, and returns where another owner has used the id of m. Unless before is 0 or
-// endOfInbox, it is the position of m itself.
-func (x *IDs) other(ctx context.Context, m events.Mail, before uint64) (seq uint64, found bool) {
+// other reads the mail before a position, and returns where the id was used first, with the verdict of that for o. Unless
+// before is 0 or endOfInbox, it is the position of the mail of o itself.
+func (x *IDs) other(ctx context.Context, handle, id string, o mailid.Owner, before uint64) (seq uint64, _ mailid.Verdict) {
 	if before > 0 {
-		all := x.read(ctx, m.Handle, before)
+		all := x.read(ctx, handle, before)
 		if before != endOfInbox {
-			x.note(m.Handle, m, before, all)
+			x.note(handle, id, o, before, all)
 		}
 	}
 
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	first, known := x.get(m.Handle, m.ID)
 
-	return first.seq, known && first.owner != x.hash(m.Sender, m.Conversation)
+	return x.against(handle, id, o)
 }
 
-// isFirst reports whether no mail of another owner than o lay before o's in the inbox.
+// against needs x.mu.
+func (x *IDs) against(handle, id string, o mailid.Owner) (seq uint64, _ mailid.Verdict) {
+	switch first, known := x.get(handle, id); {
+	case !known:
+		return 0, mailid.Unknown
+	case first.owner != x.hash(o.Sender, o.Conversation):
+		return first.seq, mailid.Taken
+	case o.Exact && first.content != x.hash(o.Content, ""):
+		return first.seq, mailid.Altered
+	default:
+		return first.seq, mailid.Own
+	}
+}
+
+// isFirst reports whether no other mail with the id lay before that of o in the inbox.
 func (x *IDs) isFirst(handle, id string, o mailid.Owner) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	first, known := x.get(handle, id)
+	seq, v := x.against(handle, id, o)
 
-	return known && first.owner == x.hash(o.Sender, o.Conversation) && first.seq <= x.upTo[handle]
+	return v == mailid.Own && seq <= x.upTo[handle]
 }
 
-// forget drops the entry of the mail at seq, which has had the id of m.
-func (x *IDs) forget(m events.Mail, seq uint64) {
+// forget drops the entry of the mail at seq, which has had that id.
+func (x *IDs) forget(handle, id string, seq uint64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if first, _ := x.get(m.Handle, m.ID); first.seq == seq {
-		delete(x.young, x.hash(m.Handle, m.ID))
-		delete(x.old, x.hash(m.Handle, m.ID))
+	if first, _ := x.get(handle, id); first.seq == seq {
+		delete(x.young, x.hash(handle, id))
+		delete(x.old, x.hash(handle, id))
 	}
 }
 
@@ -111,8 +124,11 @@ func (x *IDs) read(ctx context.Context, handle string, before uint64) bool {
 		if err != nil || msg.Seq >= before {
 			return err == nil || errors.Is(err, events.ErrNotFound)
 		}
-		m, _ := events.DecodeMail(x.subjects, msg) // what cannot be read has no handle, and so owns no id
-		x.note(handle, m, msg.Seq, true)
+		m, err := events.DecodeMail(x.subjects, msg)
+		if err != nil { // it owns no id
+			m.ID = ""
+		}
+		x.note(handle, m.ID, mailid.Of(m), msg.Seq, true)
 	}
 
 	return true
@@ -129,13 +145,13 @@ func (x *IDs) turn(handle string) *semaphore.Weighted {
 }
 
 // note takes in the mail at seq. inOrder says that all mail before it has been noted.
-func (x *IDs) note(handle string, m events.Mail, seq uint64, inOrder bool) {
+func (x *IDs) note(handle, id string, o mailid.Owner, seq uint64, inOrder bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if inOrder {
 		x.upTo[handle] = max(x.upTo[handle], seq)
 	}
-	if first, known := x.get(m.Handle, m.ID); known && first.seq <= seq {
+	if first, known := x.get(handle, id); known && first.seq <= seq {
 		return
 	}
 
@@ -143,7 +159,7 @@ func (x *IDs) note(handle string, m events.Mail, seq uint64, inOrder bool) {
 		x.old = x.young
 		x.young = map[uint64]firstUse{}
 	}
-	x.young[x.hash(m.Handle, m.ID)] = firstUse{seq, x.hash(m.Sender, m.Conversation)}
+	x.young[x.hash(handle, id)] = firstUse{seq, x.hash(o.Sender, o.Conversation), x.hash(o.Content, "")}
 }
 
 // get needs x.mu.

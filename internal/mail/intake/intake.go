@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
+	"github.com/seat-tenure/tenure/internal/mail/idowner"
 	"github.com/seat-tenure/tenure/internal/mail/live"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -38,8 +39,8 @@ type Jobs interface {
 	Get(ctx context.Context, handle, id string) (events.JobRecorded, error)
 	// Keeps reports whether a taking has the mail.
 	Keeps(ctx context.Context, handle, mailID string) (bool, error)
-	// KeptFrom also returns the sender and the conversation of that mail.
-	KeptFrom(ctx context.Context, handle, mailID string) (sender, conversation string, kept bool, _ error)
+	// KeptFrom also returns the owner of that mail.
+	KeptFrom(ctx context.Context, handle, mailID string) (_ mailid.Owner, kept bool, _ error)
 }
 
 // Intake takes mail, and tells callers what became of it. How many may wait, and for how long, is for its adapters to
@@ -73,7 +74,8 @@ type Intake struct {
 	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
 	Blocked func(ctx context.Context, sender string) (bool, error)
 	// IDs may be nil. Then mail with another's id is accepted, and parked by its seat.
-	IDs *IDs
+	IDs     *IDs
+	Digests idowner.Digests
 	// Previews may be nil.
 	Previews interface {
 		Open(key live.Key, shown bool) *live.Reader
@@ -138,8 +140,10 @@ func (in *Intake) Submit(ctx context.Context, who identity.Principal, mail event
 	}
 
 	// Only its position says which of two senders on different nodes was first. The holder parks the mail of the second.
-	if err == nil && !settled && id.behindOther(ctx, mailid.Evidence{}, seq) {
-		return 0, ErrIDInUse
+	if err == nil && !settled {
+		if refused := id.behindOther(ctx, mailid.Evidence{}, seq); refused != nil {
+			return 0, refused
+		}
 	}
 
 	return seq, err
@@ -157,12 +161,20 @@ func (in *Intake) Party(who identity.Principal, mail events.Mail) string {
 }
 
 // Check returns why Submit would refuse the mail: ErrForbidden, ErrBlocked, ErrIDInUse, *InvalidError or *NoSeatError.
-// Call it before files are stored under the mail's id.
+// Call it before files are stored under the mail's id. It does not compare the data, which is not complete by then.
 func (in *Intake) Check(ctx context.Context, who identity.Principal, mail events.Mail) error {
 	if err := in.admit(ctx, who, mail); err != nil {
 		return err
 	}
-	_, err := in.ask(who, RefOf(who, mail)).refuseOthers(ctx, endOfInbox)
+
+	return in.CheckOwner(ctx, who, Own(who, mail))
+}
+
+// CheckOwner returns ErrIDInUse if the id of mail, as Own returns it, is erased or is known to belong to another sender or
+// conversation. It returns no other error.
+func (in *Intake) CheckOwner(ctx context.Context, who identity.Principal, mail events.Mail) error {
+	q := idQuestion{in: in, who: who, handle: mail.Handle, id: mail.ID, owner: ownerOf(mail)}
+	_, err := q.refuseOthers(ctx, endOfInbox)
 
 	return err
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/mail/intake"
 	"github.com/seat-tenure/tenure/internal/mail/live"
 	"github.com/seat-tenure/tenure/internal/mail/preview"
@@ -27,8 +28,8 @@ func (k keptMail) Keeps(_ context.Context, handle, id string) (bool, error) {
 	return handle == "support" && slices.Contains(k, id), nil
 }
 
-func (keptMail) KeptFrom(context.Context, string, string) (sender, conversation string, kept bool, _ error) {
-	return "", "", false, nil
+func (keptMail) KeptFrom(context.Context, string, string) (_ mailid.Owner, kept bool, _ error) {
+	return mailid.Owner{}, false, nil
 }
 
 func TestFollowingKeptMail(t *testing.T) {

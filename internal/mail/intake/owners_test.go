@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/mail/intake"
 	"github.com/seat-tenure/tenure/internal/mail/live"
 	"github.com/seat-tenure/tenure/internal/mail/preview"
@@ -26,12 +27,12 @@ type idPlaces struct {
 
 const unreadable = "?"
 
-func (p *idPlaces) KeptFrom(context.Context, string, string) (sender, conversation string, kept bool, _ error) {
+func (p *idPlaces) KeptFrom(context.Context, string, string) (_ mailid.Owner, kept bool, _ error) {
 	if p.kept == unreadable {
-		return "", "", false, events.ErrUnavailable
+		return mailid.Owner{}, false, events.ErrUnavailable
 	}
 
-	return p.kept, "", p.kept != "", nil
+	return mailid.Owner{Sender: p.kept}, p.kept != "", nil
 }
 
 func (p *idPlaces) ParkedUnder(_, id string, _ int) ([]projections.Parked, error) {

@@ -99,7 +99,7 @@ func Settlement(r projections.Reader, handle, id string, limit int) (*projection
 	if err != nil {
 		return nil, nil, err
 	}
-	if i := slices.IndexFunc(page.Items, func(p projections.Parked) bool { return p.EventID == id && p.Reason != mailid.InUse }); i >= 0 {
+	if i := slices.IndexFunc(page.Items, func(p projections.Parked) bool { return p.EventID == id && !mailid.CameSecond(p.Reason) }); i >= 0 {
 		if p := page.Items[i]; p.Decided == nil || p.Decided.How == projections.DecidedDropped {
 			return nil, &p, nil
 		}

@@ -216,6 +216,9 @@ func (t *Trace) group(data []byte) error {
 	t.Seat, t.Scope, t.Place, t.Data = g.Seat, g.Scope, g.Kind, data
 	if t.Place == streams.Attachments {
 		t.linkMail(g.ID)
+		if sender, conversation, named := events.ParseFilesOf(g.Scope); named { // the id may be another's
+			t.Senders, t.Conversation, t.Scope = present(sender), conversation, ""
+		}
 	} else if id, alone := strings.CutPrefix(g.ID, "mail:"); alone {
 		t.linkMail(id)
 	} else {
