@@ -68,14 +68,15 @@ func (c Confinement) steps(program string, user *User) (all []step) {
 			}
 		}
 	}
+	stoppedAt := user.stops()
 	for i, s := range all {
 		// bwrap runs as the user, and cannot mount below such a folder. Hiding it whole takes nothing from the user.
-		if closed := user.stoppedAt(s.at); closed != "" && s.rule == ruleHidden {
+		if closed := stoppedAt(s.at); closed != "" && s.rule == ruleHidden {
 			all[i].at = closed
 		}
 	}
 	slices.SortFunc(all, func(a, b step) int { return cmp.Or(strings.Compare(a.at, b.at), cmp.Compare(a.rule, b.rule)) })
-	return slices.DeleteFunc(slices.Compact(all), func(s step) bool { return s.rule != ruleOwn && user.stoppedAt(s.at) != "" })
+	return slices.DeleteFunc(slices.Compact(all), func(s step) bool { return s.rule != ruleOwn && stoppedAt(s.at) != "" })
 }
 
 // way returns the steps that make a path lead where it does on the machine, none if nothing is there.

@@ -94,14 +94,20 @@ const (
 	mayList  os.FileMode = 0o4
 )
 
-// stoppedAt returns the first folder above path that the user cannot enter, "" if there is none.
-func (u *User) stoppedAt(path string) string {
-	for _, dir := range above(path) {
-		if !u.may(dir, mayEnter) {
-			return dir
+// stops returns what finds the first folder above a path that the user cannot enter, "" if there is none. It looks at each
+// folder once.
+func (u *User) stops() func(path string) string {
+	open := map[string]bool{}
+
+	return func(path string) string {
+		for _, dir := range above(path) {
+			if open[dir] = open[dir] || u.may(dir, mayEnter); !open[dir] {
+				return dir
+			}
 		}
+
+		return ""
 	}
-	return ""
 }
 
 // may reports whether a folder may grant the user these rights. It is true if that is not known, and for nil, which

@@ -69,9 +69,10 @@ var rotated = lazy.Regexp(`^[.-]\d`)
 // dataDirsBeside returns the data directories that lie beside this one. Each may host a replica of all mail.
 func dataDirsBeside(dataDir string) (dirs []string) {
 	for _, own := range absolute([]string{dataDir}) {
-		entries, _ := os.ReadDir(parent(own))
+		above := parent(own)
+		entries, _ := os.ReadDir(above)
 		for _, e := range entries {
-			if dir := filepath.Join(parent(own), e.Name()); isFile(dir+"/ID") && isFile(dir+"/LOCK") {
+			if dir := filepath.Join(above, e.Name()); !e.Type().IsRegular() && isFile(dir+"/ID") && isFile(dir+"/LOCK") {
 				dirs = append(dirs, dir)
 			}
 		}
@@ -194,6 +195,22 @@ func resolved(path string) string {
 		return ""
 	}
 	return target
+}
+
+// resolvedAll returns the paths at which something is, without links.
+func resolvedAll(paths []string) (targets []string) {
+	for _, path := range paths {
+		if target := resolved(path); target != "" {
+			targets = append(targets, target)
+		}
+	}
+
+	return targets
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }
 
 // parent returns the resolved folder that has the path's last name.

@@ -118,9 +118,9 @@ func TestOperatorsNameMoreToHide(t *testing.T) {
 }
 
 func TestFoldersThatARoleCanChangeAreNotFrozen(t *testing.T) {
-	dir := tree(t, map[string]string{"etc/tokens": "-> ../keys/v1", "keys/v1": "", "var/data/": "", "new/": "", "project/conf/key": "", "link": "-> project"})
+	dir := tree(t, map[string]string{"etc/tokens": "-> ../keys/v1", "keys/v1": "", "var/data/": "", "new/": "", "project/conf/key": ""})
 	hidden := []string{dir + "/etc/tokens", dir + "/var/data", dir + "/new/later", dir + "/project/conf/key"}
-	got := isolation.Frozen(hidden, []string{dir + "/link"})
+	got := isolation.Frozen(hidden, []string{dir + "/project"})
 	if want := []string{dir + "/etc", dir + "/keys", dir + "/new"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

@@ -93,7 +93,9 @@ func (a account) toolchains(changeable []string) []string {
 func installation(bin string, changeable []string) []string {
 	prefix := filepath.Dir(filepath.Clean(bin))
 	switch {
-	case filepath.Base(bin) != "bin" || prefix == filepath.Clean(os.Getenv("HOME")) || inAny(resolved(prefix), changeable):
+	case filepath.Base(bin) != "bin", slices.Contains([]string{"/", "/usr", "/usr/local", filepath.Clean(os.Getenv("HOME"))}, prefix):
+		return nil
+	case inAny(resolved(prefix), changeable):
 		return nil
 	case isFile(prefix+"/pyvenv.cfg") || isFile(prefix+"/conda-meta/history"):
 		return []string{prefix}
@@ -131,11 +133,11 @@ func namedByCommand(command []string, inWorkdir bool, changeable []string) (path
 
 // withImports returns a path if something is there, and the virtual environment or node_modules that it uses.
 func withImports(path string, changeable []string) []string {
-	target, links := subprocess.Resolve(path)
-	if path == "" || target == "" || linkedIn(path, changeable) {
+	if !exists(path) || linkedIn(path, changeable) {
 		return nil
 	}
 
+	target, links := subprocess.Resolve(path)
 	paths := []string{path}
 	for _, at := range append(links, target) {
 		paths = append(paths, installation(filepath.Dir(at), changeable)...)
@@ -147,5 +149,5 @@ func withImports(path string, changeable []string) []string {
 		paths = append(paths, dir+"/node_modules", dir+"/package.json")
 	}
 
-	return slices.DeleteFunc(paths, func(path string) bool { return resolved(path) == "" })
+	return slices.DeleteFunc(paths, func(path string) bool { return !exists(path) })
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -90,6 +91,8 @@ type Program struct {
 	Mounts           bool // see subprocess.Confinement
 	// InWorkdir: it starts in the node's working directory, so its relative arguments name files there.
 	InWorkdir bool
+	// Brief: it ends with its turn, and its start is to be quick. It may see what is added to the working directory meanwhile.
+	Brief bool
 	// Published: what it prints is shown to strangers, so it does not see the node's working directory.
 	Published bool
 }
@@ -99,23 +102,30 @@ func (s Seat) Confine(p Program) *subprocess.Confinement {
 	n, here := s.node, thisUser()
 	dirs := roleDirs(n.Company())
 	// A program could put a link in a folder that it can change, and so choose what the next one is shown.
-	changeable := append(slices.Clone(dirs), resolved(n.Config.DataDir))
+	changeable := slices.Concat(dirs, resolvedAll(absolute([]string{n.Config.DataDir})))
 	named := append(namedByCommand(p.Command, p.InWorkdir, changeable), namedByCommand(p.Also, false, changeable)...)
 	shown := slices.Concat(named, here.toolchains(changeable), here.expand(p.Read), absolute(n.Config.Confine.Show))
+	slices.Sort(shown)
+	shown = slices.DeleteFunc(slices.Compact(shown), func(path string) bool { return !exists(path) || linkedIn(path, changeable) })
 
 	c := &subprocess.Confinement{
 		Hidden: Hidden(n.Config), ReadOnly: ReadOnly(n.Config, n.CompanyFile), Own: slices.Clone(p.Own), Mounts: p.Mounts,
-		Private: append(here.homes, os.TempDir()), Shown: slices.DeleteFunc(shown, func(path string) bool { return linkedIn(path, changeable) }),
+		Private: append(here.homes, os.TempDir()), Shown: shown,
 	}
 	c.Frozen = Frozen(c.Hidden, dirs)
-	if dir := workdir(); p.Published {
+	switch dir := workdir(); {
+	case p.Published:
 		c.Private = append(c.Private, dir)
-	} else if !slices.Contains(here.homes, dir) {
-		showWorkdir(c, dir, named, dirs)
+	case slices.Contains(here.homes, dir):
+	case p.Brief || dir == "/" || inAny(dir, dirs):
+		showWorkdir(c, dir, named)
+	default: // a backup may be written there while the program runs
+		showWorkdir(c, dir, named)
+		c.Frozen = append(c.Frozen, dir)
 	}
 
 	for _, path := range slices.Concat(p.Logins, p.Settings) {
-		if linkedIn(path, changeable) || inAny(resolved(path), absolute(n.Config.Confine.Hide)) {
+		if linkedIn(path, changeable) || inAny(resolved(path), resolvedAll(absolute(n.Config.Confine.Hide))) {
 			continue
 		}
 		c.Own = append(c.Own, path)
@@ -129,11 +139,10 @@ func (s Seat) Confine(p Program) *subprocess.Confinement {
 
 // showWorkdir shows the node's working directory, without the entries that only their owner may read: backups, exports
 // and the folders of `tenure init` are like that. Such an entry shows whole if the command names something in it.
-func showWorkdir(c *subprocess.Confinement, dir string, named, roleDirs []string) {
+func showWorkdir(c *subprocess.Confinement, dir string, named []string) {
 	c.Shown = append(c.Shown, dir)
-	if dir != "/" && !inAny(dir, roleDirs) { // a backup may be written while the program runs
-		c.Frozen = append(c.Frozen, dir)
-	}
+	given := sync.OnceValue(func() []string { return resolvedAll(slices.Concat(c.Shown, c.Own)) })
+	wanted := sync.OnceValue(func() []string { return append(resolvedAll(named), named...) })
 
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
@@ -144,11 +153,10 @@ func showWorkdir(c *subprocess.Confinement, dir string, named, roleDirs []string
 		}
 
 		path := filepath.Join(dir, e.Name())
-		isBelow := func(other string) bool { return within(other, path) || within(resolved(other), path) }
+		isBelow := func(other string) bool { return within(other, path) }
 		switch {
-		case slices.ContainsFunc(named, isBelow):
-		case slices.ContainsFunc(slices.Concat(c.Shown, c.Own), func(other string) bool { return resolved(other) == path }):
-		case e.IsDir() && slices.ContainsFunc(c.Shown, isBelow):
+		case slices.ContainsFunc(wanted(), isBelow), slices.Contains(given(), path):
+		case e.IsDir() && slices.ContainsFunc(given(), isBelow):
 			c.Private = append(c.Private, path)
 		default:
 			c.Hidden = append(c.Hidden, path)
@@ -174,10 +182,7 @@ func linkedIn(path string, dirs []string) bool {
 	return slices.ContainsFunc(links, func(link string) bool { return inAny(link, dirs) })
 }
 
-// inAny reports whether a path without links is one of the folders, or below one.
+// inAny reports whether a path is one of the folders, or below one. Neither has links.
 func inAny(path string, dirs []string) bool {
-	return slices.ContainsFunc(dirs, func(dir string) bool {
-		dir = resolved(dir)
-		return dir != "" && within(path, dir)
-	})
+	return slices.ContainsFunc(dirs, func(dir string) bool { return within(path, dir) })
 }

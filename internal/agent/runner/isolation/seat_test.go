@@ -220,7 +220,7 @@ func BenchmarkStart(b *testing.B) {
 			for b.Loop() {
 				p := subprocess.Program{Command: []string{"true"}, Mark: subprocess.Mark{DataDir: "d", Incarnation: "i", Started: started}, Of: "seat"}
 				if mechanism != "none" {
-					p.Confined = seat.Confine(isolation.Program{Command: p.Command, Own: []string{home + "/work"}, InWorkdir: true})
+					p.Confined = seat.Confine(isolation.Program{Command: p.Command, Own: []string{home + "/work"}, InWorkdir: true, Brief: true})
 				}
 
 				child, err := p.Start()

@@ -85,6 +85,7 @@ func (e Exec) confinement() *subprocess.Confinement {
 	p := e.agent.Program(e.Program)
 	p.Own = slices.DeleteFunc(slices.Clone(e.own), func(dir string) bool { return dir == "" })
 	p.InWorkdir = e.Dir == ""
+	p.Brief = !e.owned && !e.kept
 
 	return e.Isolation.Confine(p)
 }

@@ -112,6 +112,7 @@ func (k KeptExec) launch(ctx context.Context, e Exec, req runner.Request, key pr
 	if err := e.noLeftovers(ctx, req.Seat); err != nil {
 		return nil, err
 	}
+	e.kept = true
 	e.skims = k.Multiplex // to learn whose line it was
 	e.Folder.Slot, e.Folder.OneWork = at.index, k.Multiplex
 	if k.Concurrency <= 1 { // the programs of other scopes may have the lower slots
