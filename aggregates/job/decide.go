@@ -206,7 +206,7 @@ func AnswerByMail(j Record, m events.Mail, human string, now time.Time) (Record,
 	}
 	j.Mail = append(slices.Clip(j.Mail), events.JobMail{EventIDs: []string{m.ID}, Attachments: m.Attachments})
 	j, changed, err := answer(j, Decision{Text: data.Text, By: cmp.Or(m.Actor, human)}, now)
-	if changed {
+	if err == nil && changed {
 		j.Exchanges[len(j.Exchanges)-1].By = human // an erasure of her must find what a token has sent in her name
 	}
 

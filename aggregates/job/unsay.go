@@ -45,7 +45,8 @@ func unsayAnswers(j Record, hers func(name string) bool) (_ Record, changed bool
 		}
 
 		j.Exchanges = slices.Clone(j.Exchanges)
-		j.Exchanges[i].Answer, changed = Text(Unsaid), true
+		j.Exchanges[i].Answer = Text(Unsaid)
+		changed = true
 	}
 
 	if changed && !othersLeft { // only answers bring files, and nothing says which answer has brought which

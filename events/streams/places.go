@@ -89,7 +89,7 @@ var Holdings = []Holding{
 	{"totals", Unreached, "what a verified user's calls add up to under a rule with a total, by a digest of the id", "", "until a node holds the seat a day after the total's period"},
 	{"blocks", Unreached, "a keyed digest of a sender who is or was blocked", "", "for good; the block stays in force until `tenure sender unblock`"},
 	{"mail ids", Unreached, "the ids that senders gave their mail", "", "7 days; for good if the mail was skipped or parked"},
-	{"seat folders", Unreached, "a role's dir, the folder of a seat with the memory scope seat, and files that agents wrote under release 0.6.0", "", "until they are deleted on the nodes"},
+	{"seat folders", Unreached, "a role's dir, the folder of a seat with the memory scope seat or with multiplex, and files that agents wrote under release 0.6.0", "", "until they are deleted on the nodes"},
 	{"backups", Unreached, "backups and exports that were made before", "", "until they are deleted; repeat the erasure after a restore"},
 	{"channels", Unreached, "messages in Slack and in mailboxes, a repository's comments, commits and clones, and what callbacks delivered", "", "until they are deleted there"},
 	{"services", Unreached, "what agents' services, MCP servers, sandboxes and model providers were sent", "", "as long as they keep it"},

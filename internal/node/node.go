@@ -23,7 +23,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/seat"
 	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
 	"github.com/seat-tenure/tenure/internal/history/backup"
-	"github.com/seat-tenure/tenure/internal/history/erase/eraser"
 	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/internal/node/admin"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -52,7 +51,6 @@ type Node struct {
 	host     *seat.Host
 	duties   *duty.Runner
 	operator *admin.Operator
-	eraser   *eraser.Eraser
 	failing  inbox.Failures
 	twin     twin
 	stay     func() // see Start.Stay

@@ -6,6 +6,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
+	"github.com/seat-tenure/tenure/internal/history/erase/eraser"
 )
 
 // wire makes the node's modules. The host, the inboxes, the duties and the operator are made afterwards, from what the
@@ -26,7 +27,10 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	services, servicesModule := n.wireServices(secrets, alarms.Report)
 	transcripts, transcriptsModule := n.wireTranscripts()
 	previews, previewsModule := n.wirePreviews()
-	sandboxes, slots, sandboxRouter, sandboxesModule := n.wireSandboxes(meter)
+
+	var erasures *eraser.Eraser // it needs the jobs, which need the sandboxes
+	erased := func(ctx context.Context, seat string) (uint64, error) { return erasures.LastOn(ctx, seat) }
+	sandboxes, slots, sandboxRouter, sandboxesModule := n.wireSandboxes(meter, erased)
 	channels, channelsModule := n.wireChannels(posture, alarms.Report)
 	emailAccess := n.newEmailAccess(secrets)
 	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)
@@ -44,7 +48,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	sessions, sessionsModule := n.wireSessions(memories)
 	servers, serversModule := n.wireMCP(ctx, alarms.Report, transcripts)
 	estate, estateModule := n.wireEstate(posture, meter, backups, asker)
-	erasureModule := n.wireErasure(channels, notices, memories, jobs, steps, transcripts, sessions, conversations)
+	erasures, erasureModule := n.wireErasure(channels, notices, memories, jobs, steps, transcripts, sessions, conversations)
 
 	n.exposed = exposed{posture, backups, estate}
 	draftRunner := n.Runner
@@ -80,7 +84,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireIntegrations(posture, slack.Check),
 		estateModule, programsModule, sessionsModule,
 		erasureModule,
-		n.wireRehearsals(providers, channels, memories, meter, files, servers, estate, erasureModule.worker.erasures),
+		n.wireRehearsals(providers, channels, memories, meter, files, servers, estate, erasures),
 		n.wireSignIn(),
 		n.wireAlarms(alarms, jobs, notices),
 		n.wireAlerts(notices.Sender, meter, allowances, alarms, posture),

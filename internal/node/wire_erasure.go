@@ -31,13 +31,12 @@ import (
 func (n *Node) wireErasure(
 	channels *channel.Router, notices *notify.Service, memories *memory.Memories, jobs *jobhost.Host, steps *steps.Writer,
 	transcripts *transcript.Transcripts, sessions *session.Manager, conversations *conversation.Index,
-) module {
+) (*eraser.Eraser, module) {
 	here := erasing{n, &webchat.Store{Broker: n.Store}, channels.Outbox, notices, memories, jobs, steps, transcripts, sessions, conversations}
 	e := eraser.New(eraser.Deps{
 		Store: n.Store, Shell: n.shell, Self: n.self, Bus: n.bus, Views: n.Views, Files: here, Fleet: here, Here: here, Log: n.Log,
 		Key: n.erasureKey(),
 	})
-	n.eraser = e
 	channels.Erased = e.HasChain
 	channels.MailErased = func(seat, id string) (erased bool, _ error) {
 		err := n.Views.View(func(v projections.View) (err error) { erased, err = v.MailErased(seat, id); return err })
@@ -49,7 +48,8 @@ func (n *Node) wireErasure(
 		key, err := e.LoadKey(ctx)
 		return key.Forgotten, err
 	}
-	return module{
+
+	return e, module{
 		loops: []task{e.Run, e.ExplainHold}, worker: workerHooks{erasures: e}, awaitStart: e.Start, peers: []func(){e.Serve},
 		behind: e.HoldsBack, aroundDuties: e.AfterRestored,
 		api: func(d *graph.Deps) { d.Eraser, d.ExportSender = e, n.exportSender(e, here.Store) },

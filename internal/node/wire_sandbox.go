@@ -29,11 +29,13 @@ const (
 )
 
 // wireSandboxes runs the sandboxes of jobs, and the duty that polls them.
-func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fleet, *sandbox.Router, module) {
+func (n *Node) wireSandboxes(
+	meter *meter.Meter, erased func(ctx context.Context, seat string) (uint64, error),
+) (sandbox.Provider, *sandbox.Fleet, *sandbox.Router, module) {
 	reader := jobstore.Reader{Store: n.Store}
 	cfg := sandbox.LocalConfig{Secrets: n.secret, Isolation: n.isolation().Sandbox, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
 	cfg.Counted = chargeLaunch(reader, meter.LaunchCorrected)
-	cfg.Erased = func(ctx context.Context, seat string) (uint64, error) { return n.eraser.LastOn(ctx, seat) } // it is made later
+	cfg.Erased = erased
 
 	if n.SeatsDir != "" {
 		cfg.Dir, cfg.DataDir = filepath.Join(n.SeatsDir, sandboxesDir), filepath.Dir(n.SeatsDir)

@@ -229,7 +229,7 @@ func (l *Launcher) Reported(ctx context.Context, r sandbox.Report) error {
 
 	// The waiter may have polled before the start, or the sandbox may be back.
 	status, err := l.Sandboxes.Poll(ctx, ref, sandbox.LostAfter(*j.Spec, l.Store.LeaseTTL()))
-	exit := job.Exit{Log: cmp.Or(status.Stderr, r.Stderr, string(j.Log.Bytes))}
+	exit := job.Exit{Log: cmp.Or(status.Stderr, r.Stderr)}
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
@@ -241,6 +241,7 @@ func (l *Launcher) Reported(ctx context.Context, r sandbox.Report) error {
 		return nil
 	default:
 		exit.Outcome = events.JobLost
+		exit.Log = cmp.Or(exit.Log, string(j.Log.Bytes)) // see noteStartUnknown
 		exit.Why = cmp.Or(status.Why, r.Why, "the sandbox is missing") + "; the command may never have started, or may still be working"
 	}
 	if status.Usage == nil {

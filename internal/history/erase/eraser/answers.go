@@ -35,7 +35,8 @@ func (s *scan) countAnswers(own []finder.Trace, found *events.ErasureFound) {
 		found.Seats = append(found.Seats, t.Seat)
 	}
 	slices.Sort(found.Seats)
-	found.Seats, found.Counts = slices.Compact(found.Seats), s.Counts()
+	found.Seats = slices.Compact(found.Seats)
+	found.Counts = s.Counts()
 }
 
 // dropAnswered removes the versions of jobs that have her words. Call it once the seats are settled: each job then has a
