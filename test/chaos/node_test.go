@@ -121,6 +121,7 @@ func (n *node) launch() {
 	fmt.Fprintf(log, "==== start %d at %s\n", n.starts, n.w.stamp())
 	cmd := exec.Command(line[0], line[1:]...)
 	cmd.Env = append(os.Environ(), envNode+"="+n.id, clockFileEnv+"="+n.clockFile, "ROBUST_WALL_FILE="+n.wallFile, "TMPDIR="+n.dir)
+	cmd.Env = append(cmd.Env, "TENURE_CONFINE__EXCEPT=*") // agents report through a file, with their process ids and envNode
 	cmd.Stdout, cmd.Stderr = log, log
 	if n.unheard != nil {
 		cmd.Stderr = n.unheard

@@ -246,6 +246,9 @@ func (n *node) start(b build) *node {
 	n.t.Helper()
 	cmd := exec.Command(b.program(), n.flags...)
 	cmd.Dir, cmd.Env = n.dir, append(os.Environ(), "PATH="+n.dir+":"+os.Getenv("PATH")) // see installCodex
+	if b == current {                                                                   // the releases refuse this variable
+		cmd.Env = append(cmd.Env, "TENURE_CONFINE__EXCEPT=*") // the programs write to the site's folder
+	}
 	n.build, n.process = b, launcher.Run(n.t, cmd, 60)
 	n.logs = append(n.logs, n.process.Log)
 	return n

@@ -137,6 +137,7 @@ func (f *fleet) launch(id string, flags ...string) *launcher.Process {
 	cmd := f.Command("nsenter", append(run, flags...)...)
 	cmd.Dir = f.Path(id)
 	cmd.Env = []string{"HOME=" + cmd.Dir, "TMPDIR=" + cmd.Dir, envHost + "=" + id, "TENURE_COORDINATION__LEASE_TTL_SECONDS=15"}
+	cmd.Env = append(cmd.Env, "TENURE_CONFINE__EXCEPT=*") // agents write to the witness file, and need envHost
 	cmd.Stdout, cmd.Stderr = log, log
 
 	f.hosts[id].Process, err = launcher.Start(cmd)

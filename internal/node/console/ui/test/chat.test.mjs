@@ -58,7 +58,8 @@ roles:
     texts: {waits_for_decision: {de: Ich frage kurz nach.}}
     web: {origins: ["${site}"], title: Northwind support, greeting: "Hello! How can I help?", secret: shop, limits: {visitor: 3}}
 `)
-  fleet = await start('--nodes', '3', '--company', dir + '/company.yaml', '--secrets-dir', dir + '/secrets')
+  // The agent waits for a file in dir.
+  fleet = await start('--nodes', '3', '--company', dir + '/company.yaml', '--secrets-dir', dir + '/secrets', '--confine-except', 'support')
   target = await hooksOf('node-1')
 }, { timeout: 2 * patience })
 

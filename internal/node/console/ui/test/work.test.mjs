@@ -29,7 +29,7 @@ let fleet, page
 before(async () => {
   writeFileSync(dir + '/log', 'Cloning the repository\n')
   writeFileSync(dir + '/company.yaml', JSON.stringify(company, null, 2))
-  fleet = await start('--company', dir + '/company.yaml')
+  fleet = await start('--company', dir + '/company.yaml', '--confine-except', 'dev') // its sandbox follows a file in dir, and this process
   fleet.screen = ''
   page = await fleet.open({ bypassCSP: true }) // the page must be safe without its policy, too
 }, { timeout: patience })
