@@ -56,7 +56,13 @@ func TestCase9PacketsSwallowed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	holder := hostNode(t, lapsing(hostedConfig(t, "holder", through)), doc)
+	start := func(id, url string, doc []byte) *hosted {
+		cfg := lapsing(hostedConfig(t, id, url))
+		cfg.Confine.Except = []string{"worker"} // it writes its notes to dir
+
+		return hostNode(t, cfg, doc)
+	}
+	holder := start("holder", through, doc)
 	fleettest.Eventually(t, 20*time.Second, "both seats are held", func() bool { return holder.held() == 2 })
 	op := fleettest.Outsider(brokers.Store(0))
 	if err := post(t.Context(), op, "worker", "job-1"); err != nil {
@@ -73,7 +79,7 @@ func TestCase9PacketsSwallowed(t *testing.T) {
 	}
 	all := fleettest.History(t, brokers.Store(0), events.StreamFleet) // the peer's renewals replace those of the holder
 	fleettest.Calm(t, dir)
-	peer := hostNode(t, lapsing(hostedConfig(t, "peer", url)), nil)
+	peer := start("peer", url, nil)
 	fleettest.Eventually(t, 20*time.Second, "the peer holds both seats", func() bool { return peer.held() == 2 })
 	sent := map[string]time.Time{"worker": lastRenewal(all, "worker"), "sink": lastRenewal(all, "sink")}
 
