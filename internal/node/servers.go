@@ -69,13 +69,14 @@ func (n *Node) checkServer(ctx context.Context, role company.Role, s company.Too
 
 	program := subprocess.Program{Command: s.Command, User: user, Limits: subprocess.Limits(role.Limits)}
 	isolated, err := n.isolation().Role(role).Isolates(s.Command, user)
+	if err != nil {
+		return fmt.Errorf("%s: %w", s.Command[0], err)
+	}
 	if isolated {
 		program.Confined = &subprocess.Confinement{}
 	}
-	if err == nil {
-		err = program.Check()
-	}
-	if err != nil {
+
+	if err := program.Check(); err != nil {
 		return fmt.Errorf("%s: %w", s.Command[0], err)
 	}
 
@@ -126,7 +127,8 @@ func (a agents) servers(ctx context.Context, handle string) ([]toolserver.Spec, 
 // placeServer makes the folders of one of a role's servers. It returns the server without its secrets, and what fills in
 // company.SeatDir.
 func (a agents) placeServer(role company.Role, s company.ToolServer, user *subprocess.User) (spec toolserver.Spec, at *strings.Replacer, err error) {
-	seat, isolated := a.n.isolation().Role(role), false
+	seat := a.n.isolation().Role(role)
+	isolated := false
 	if s.URL == "" {
 		if isolated, err = seat.Isolates(s.Command, user); err != nil {
 			return spec, nil, fmt.Errorf("the server %s: %w", s.Name, err)

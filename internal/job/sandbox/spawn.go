@@ -39,7 +39,7 @@ func Check(ctx context.Context, spec events.SandboxSpec, secrets Secrets, seat i
 	var isolated bool
 	var noIsolation error
 	if spec.Local() {
-		program.Command, program.Limits = spec.Command, limits(spec)
+		program = subprocess.Program{Command: spec.Command, User: as, Limits: limits(spec)}
 		isolated, noIsolation = seat.Isolates(spec.Command, as)
 	}
 	if isolated {
@@ -80,7 +80,8 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	env.command["PWD"] = plan.Home.Work
 	env.command["JOB_QUESTION_FILE"] = filepath.Join(plan.Home.Tmp, questionFile)
 	env.command["JOB_USAGE_FILE"] = filepath.Join(plan.Home.Tmp, usageFile)
-	plan.Env, plan.Secrets = append(plan.Home.Env(), assignments(env.command)...), env.secrets
+	plan.Env = append(plan.Home.Env(), assignments(env.command)...)
+	plan.Secrets = env.secrets
 	if env.model != nil {
 		plan.Model = env.model
 		plan.Model.Room = in.Room

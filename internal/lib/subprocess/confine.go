@@ -82,7 +82,10 @@ func (c Confinement) enforce(t *terms, network *Network) error {
 	}
 
 	grants, err := c.mounts(t.Path, t.User).grants()
+	if err != nil {
+		return err
+	}
 	t.Landlock = &ruleset{ABI: m.landlock, Grants: grants}
 
-	return err
+	return nil
 }

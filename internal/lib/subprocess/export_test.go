@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"testing"
 )
 
 // ReadStderr returns the lines that are logged of what a program writes to stderr, and its last words.
@@ -73,3 +74,10 @@ var (
 
 // MemoryWithin is Memory for a machine and its control groups.
 var MemoryWithin = memoryWithin
+
+// LimitLandlock makes this process behave as on a kernel with that version of Landlock, until the test ends.
+func LimitLandlock(t *testing.T, abi int) {
+	before := maxABI
+	maxABI = abi
+	t.Cleanup(func() { maxABI = before })
+}

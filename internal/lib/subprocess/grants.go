@@ -8,6 +8,18 @@ import (
 	"slices"
 )
 
+// The versions of Landlock's ABI that brought what a confinement needs.
+const (
+	abiRefer    = 2 // before it, no file can be moved to another folder
+	abiTruncate = 3
+	abiIoctl    = 5
+	abiScopes   = 6 // of signals and abstract sockets
+	abiSockets  = 9
+)
+
+// maxABI is the newest version that this code knows. Tests lower it.
+var maxABI = abiSockets
+
 // A ruleset is a confinement as Landlock takes it. Whatever it does not grant is refused.
 type ruleset struct {
 	ABI    int

@@ -147,7 +147,8 @@ func parseRights(rights []byte) ([]int, error) {
 func keep(t terms, fds []int, changed <-chan os.Signal, unfit error) {
 	lease, err := newLeaseEnd()
 	defer lease.close()
-	k := &keeper{status: os.NewFile(uintptr(fds[keeperStatus]), "status"), lease: lease, wrapped: t.Wrapped}
+	k := &keeper{status: os.NewFile(uintptr(fds[keeperStatus]), "status"), lease: lease}
+	k.wrapped = t.Wrapped
 	defer k.status.Close()
 	done := make(chan struct{})
 	defer close(done)

@@ -11,18 +11,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The versions of Landlock's ABI that brought what a confinement needs.
-const (
-	abiRefer    = 2 // before it, no file can be moved to another folder
-	abiTruncate = 3
-	abiIoctl    = 5
-	abiScopes   = 6 // of signals and abstract sockets
-	abiSockets  = 9
-)
-
-// maxABI is the newest version that this code knows. Tests lower it.
-var maxABI = abiSockets
-
 // landlockABI returns the version of the kernel's Landlock, if that can confine a program.
 func landlockABI() (int, error) {
 	version, _, errno := unix.Syscall(unix.SYS_LANDLOCK_CREATE_RULESET, 0, 0, unix.LANDLOCK_CREATE_RULESET_VERSION)

@@ -53,7 +53,8 @@ func eachMechanism(t *testing.T, test func(t *testing.T, abi int, user *subproce
 
 func startConfined(t *testing.T, p subprocess.Program) *subprocess.Child {
 	t.Helper()
-	p.Mark, p.Of = subprocess.Mark{DataDir: "mechanisms", Incarnation: "test"}, "seat"
+	p.Mark = subprocess.Mark{DataDir: "mechanisms", Incarnation: "test"}
+	p.Of = "seat"
 	c, err := p.Start()
 	if err == nil {
 		t.Cleanup(func() { _ = c.End(t.Context(), subprocess.Farewell{}) })
@@ -116,7 +117,7 @@ func TestEveryMechanismShowsTheSameFiles(t *testing.T) {
 		if want := "public motd tool prices prices mine null"; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		if text, err := os.ReadFile(dir + "/public"); string(text) != "public\n" {
+		if text, err := os.ReadFile(dir + "/public"); err != nil || string(text) != "public\n" {
 			t.Errorf("a file that it may only read has %q, %v", text, err)
 		}
 	})

@@ -89,7 +89,8 @@ func unshown(cfg nodeconfig.Config, key string, entries []string) (reasons []str
 		return nil
 	}
 
-	here, hidden := thisUser(), resolvedAll(Hidden(cfg))
+	here := thisUser()
+	hidden := resolvedAll(Hidden(cfg))
 	for _, entry := range entries {
 		target := ""
 		if paths := here.expand([]string{entry}); len(paths) > 0 {

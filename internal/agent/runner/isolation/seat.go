@@ -99,7 +99,8 @@ type Program struct {
 
 // Confine returns what a program of the seat sees. Call it at each start, since it looks at the machine.
 func (s Seat) Confine(p Program) *subprocess.Confinement {
-	n, here := s.node, thisUser()
+	n := s.node
+	here := thisUser()
 	dirs := roleDirs(n.Company())
 	// A program could put a link in a folder that it can change, and so choose what the next one is shown.
 	changeable := slices.Concat(dirs, resolvedAll(absolute([]string{n.Config.DataDir})))

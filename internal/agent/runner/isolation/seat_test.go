@@ -176,7 +176,7 @@ func TestWhoIsIsolated(t *testing.T) {
 		node := nodeWith(nodeconfig.Config{Confine: nodeconfig.ConfineSection{Except: strings.Fields(c.except)}})
 		spec := events.SandboxSpec{Confine: c.role.Confine, Network: c.role.Network}
 		for _, seat := range []isolation.Seat{node.Role(c.role), node.Sandbox("a", spec)} {
-			if got, err := seat.Isolates([]string{"sh"}, nil); got != c.want || err != nil {
+			if got, err := seat.Isolates([]string{"sh"}, nil); err != nil || got != c.want {
 				t.Errorf("%+v: got %t, %v", c, got, err)
 			}
 		}

@@ -27,18 +27,25 @@ func PlaceServer(seat subprocess.Folder, role company.Role, s company.ToolServer
 	shared := sharedFolder(seat)
 	shared.Home = confined
 	home, err := shared.Open(user)
+	if err != nil {
+		return Place{}, err
+	}
 	p := Place{Home: home, Own: home.All(), User: user, SeatDir: home.Work}
-	if err != nil || s.URL != "" || !keepsApart(role, confined) {
-		return p, err
+	if s.URL != "" || !keepsApart(role, confined) {
+		return p, nil
 	}
 	if user != nil {
 		p.User = user.Apart()
 	}
-	p.Home, err = ownFolder(seat, s.Name).Open(p.User)
-	if p.Own = p.Home.All(); s.UsesSeatDir() {
+	if p.Home, err = ownFolder(seat, s.Name).Open(p.User); err != nil {
+		return Place{}, err
+	}
+	p.Own = p.Home.All()
+	if s.UsesSeatDir() {
 		p.Own = append(p.Own, p.SeatDir)
 	}
-	return p, err
+
+	return p, nil
 }
 
 // keepsApart reports whether the role is isolated and has a program that could otherwise reach its servers. A confined

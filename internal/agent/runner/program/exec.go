@@ -111,19 +111,20 @@ func (e Exec) check(ctx context.Context, command []string) error {
 		program.Network = &subprocess.Network{}
 	}
 	isolated, err := e.Isolation.Isolates(command, program.User)
-	if isolated {
-		if e.owned {
-			e.agent.Layout = session.LayoutOf(command)
-		}
-		e.Program, e.own = command, []string{e.Dir}
-		program.Confined = e.confinement()
-	}
-	if err == nil {
-		err = program.Check()
-	}
 	if err != nil {
 		return &StartError{e.String(), err}
 	}
+	if e.owned {
+		e.agent.Layout = session.LayoutOf(command)
+	}
+	if isolated {
+		e.own = []string{e.Dir}
+		program.Confined = e.confinement(command)
+	}
+	if err := program.Check(); err != nil {
+		return &StartError{e.String(), err}
+	}
+
 	return nil
 }
 
@@ -186,7 +187,7 @@ func (e Exec) startWith(ctx context.Context, req runner.Request, stderr func(lin
 		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Hide: subprocess.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, Edges: true, MaxLine: e.maxLine, Expected: true,
 	}
 	if e.isolated {
-		program.Confined = e.confinement()
+		program.Confined = e.confinement(e.Program)
 	}
 	if err := e.connect(ctx, &program, req, refused); err != nil {
 		return nil, &StartError{e.String(), err}

@@ -32,10 +32,9 @@ func (e Exec) settled(ctx context.Context, req runner.Request, agent []string) (
 	}
 
 	e, err = e.withFolders(req.Scope != "", agent)
-	home := e.home
 
 	return e, func() {
-		home.Close()
+		e.home.Close()
 		free()
 	}, err
 }
@@ -80,9 +79,9 @@ func (e Exec) withFolders(scoped bool, agent []string) (_ Exec, err error) {
 	return e, nil
 }
 
-// confinement returns what the program sees.
-func (e Exec) confinement() *subprocess.Confinement {
-	p := e.agent.Program(e.Program)
+// confinement returns what the program sees if that command line starts it.
+func (e Exec) confinement(command []string) *subprocess.Confinement {
+	p := e.agent.Program(command)
 	p.Own = slices.DeleteFunc(slices.Clone(e.own), func(dir string) bool { return dir == "" })
 	p.InWorkdir = e.Dir == ""
 	p.Brief = !e.owned && !e.kept

@@ -106,8 +106,8 @@ func (e Exec) settledInSession(ctx context.Context, req runner.Request, layout s
 		return e, nil, release, err
 	}
 
-	if s = session.From(ctx); layout.Agent == "" {
-		s = nil
+	if layout.Agent != "" {
+		s = session.From(ctx)
 	}
 	if known := e.agent.Layout; known.Var != "" && (s == nil || layout.Var == "") {
 		vars, err := known.Scratch(e.home.Tmp, e.agent.Usual, e.env.User)
@@ -133,7 +133,8 @@ func (e Exec) settledInSession(ctx context.Context, req runner.Request, layout s
 	case err != nil:
 		return e, nil, release, fmt.Errorf("%s %w: restore its session: %w", e, runner.ErrNotStarted, err)
 	}
-	e.Dir, e.env.Vars = s.Dir(), slices.Concat(e.env.Vars, s.Env())
+	e.Dir = s.Dir()
+	e.env.Vars = slices.Concat(e.env.Vars, s.Env())
 	home := e.home.Home
 	if req.Scope != "" && home != "" { // an agent that is not known keeps its session there
 		home = s.Home()
