@@ -62,7 +62,7 @@ func TestHistoryDropsHalfAtOnce(t *testing.T) {
 					t.Fatalf("%q: turn %d reads %d bytes:\n%s", top, i, len(now), now)
 				}
 			}
-			stored, _ := s.records().Exchanges(t.Context(), "support", "", "c", nil)
+			stored, _ := s.records().Exchanges(t.Context(), "support", "sender:chat:ada", "c", nil)
 			if breaks < 2 || breaks > 6 || len(stored) > 16 || (len(stored) == 0) != (top != "") || !strings.Contains(before, "left out") {
 				t.Errorf("%q: the beginning changed %d times, and %d turns are read for each", top, breaks, len(stored))
 			}
@@ -91,12 +91,12 @@ func TestForgottenTurnLeavesTheHistory(t *testing.T) {
 		if read := textOf(s.say("2", "chat:ada", "c", "hello").Messages); strings.Count(read, "4242") < 3 {
 			t.Fatalf("before it is forgotten the model reads:\n%s", read)
 		}
-		stored, _ := s.records().Exchanges(t.Context(), "support", "", "c", nil)
+		stored, _ := s.records().Exchanges(t.Context(), "support", "sender:chat:ada", "c", nil)
 		key := turn.WorkKey([]string{"1"})
 		if err := s.operate(s.holder(), operation.ForgetMemory{Handle: "support", Row: events.NewRowID(events.KindEpisode, key)}); err != nil {
 			t.Fatal(err)
 		}
-		if left, _ := s.records().Exchanges(t.Context(), "support", "", "c", nil); len(left) != 1 {
+		if left, _ := s.records().Exchanges(t.Context(), "support", "sender:chat:ada", "c", nil); len(left) != 1 {
 			t.Errorf("%d turns are left of %d", len(left), len(stored))
 		}
 		w, _ := s.Op.TurnWrite(stored[key]) // as if the purge had failed

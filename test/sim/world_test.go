@@ -324,12 +324,12 @@ func (w *world) apply() {
 	}
 }
 
-// roleKeys describes a seat's role. Most seats reflect.
+// roleKeys describes a seat's role. Most seats reflect. The judge of memories knows one for each seat.
 func (w *world) roleKeys(seat string) string {
 	if seat == person {
 		return "kind: human"
 	}
-	keys := "runner: {exec: [simulated]}" + w.jobKeys(seat) + w.conversationKeys(seat) + w.leaseKeys(seat) + w.takingKeys(seat)
+	keys := "runner: {exec: [simulated]}, memory: {scope: seat}" + w.jobKeys(seat) + w.conversationKeys(seat) + w.leaseKeys(seat) + w.takingKeys(seat)
 	if i := slices.Index(w.script.Seats, seat); i%2 == 0 || i >= busySeats {
 		keys += ", learning: {by: runner}"
 	}
