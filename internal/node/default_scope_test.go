@@ -63,7 +63,8 @@ roles:
 	}
 
 	synctest.Test(t, func(t *testing.T) {
-		agent, w := &scopeTeller{}, &watched{Fleet: newFleet(t)}
+		agent := &scopeTeller{}
+		w := &watched{Fleet: newFleet(t)}
 		w.holder = boot(t, w.Fleet, "holder", []byte(doc), func(g *node.Given) {
 			g.Runner = func(company.Role) runner.Runner { return agent }
 		})
@@ -91,7 +92,10 @@ func TestWorkKeepsTheScopeOfTheMailThatBeganIt(t *testing.T) {
 			},
 		} {
 			for _, m := range mails {
-				m.Handle, m.Mailbox, m.Type, m.Data = "support", events.Inbox, events.TaskAssigned, []byte(`"ASK"`)
+				m.Handle = "support"
+				m.Mailbox = events.Inbox
+				m.Type = events.TaskAssigned
+				m.Data = []byte(`"ASK"`)
 				if _, err := r.Op.Send(t.Context(), m); err != nil {
 					t.Fatal(err)
 				}

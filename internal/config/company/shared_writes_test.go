@@ -60,9 +60,9 @@ func TestASeatIsWarnedOfOnceHoweverOftenItIsNamed(t *testing.T) {
 
 func TestMemoryIsSharedOnlyIfTheFileSaysSo(t *testing.T) {
 	for memory, want := range map[string]bool{"{scope: seat}": true, "{scope: sender}": false, "{}": false} {
-		c, err := company.Parse("", named(seatWith("memory: "+memory)))
-		if role, _ := c.Role("a"); err != nil || (role.MemoryScope == events.ScopeSeat) != want {
-			t.Errorf("%s: got %v, %v", memory, role.MemoryScope, err)
+		c := mustParse(t, string(named(seatWith("memory: "+memory))))
+		if role, _ := c.Role("a"); (role.MemoryScope == events.ScopeSeat) != want {
+			t.Errorf("%s: got %q", memory, role.MemoryScope)
 		}
 	}
 }

@@ -53,15 +53,14 @@ func (s *seat) scoped(c job.Customer, conversation string) job.Customer {
 // addressee returns whom a reply in j reaches. The reply also answers mail that the seat has not read yet, as when it is paused.
 func (s *seat) addressee(ctx context.Context, j job.Record, unread *job.Customer) (job.Customer, error) {
 	c, err := s.customerIn(ctx, j)
-	c = s.scoped(c, j.Conversation)
 	if unread == nil || unread.Baggage.ReplyTo == "" {
-		return c, err
+		return s.scoped(c, j.Conversation), err
 	}
 	_, kept := job.Addressee(j) // without that, c has the time of the job, and mail may have come while its turn ran
 	if c.Baggage.ReplyTo == "" || unread.At.After(c.At) || unread.Waits && !kept {
-		c = s.scoped(*unread, j.Conversation)
+		c = *unread
 	}
-	return c, err
+	return s.scoped(c, j.Conversation), err
 }
 
 // customerIn returns who has written last in j.

@@ -126,10 +126,15 @@ func (d *dueJob) Trigger() (events.Mail, bool) {
 		j.Baggage.Scope = d.Worker.Scope(job.Cause(j))
 	}
 
+	return ResultMail(j), !job.LaunchDue(j)
+}
+
+// ResultMail returns the mail, without its data, with which the agent of a decided job resumes.
+func ResultMail(j job.Record) events.Mail {
 	return events.Mail{
 		Handle: j.Handle, Mailbox: events.Control, ID: job.FinishedID(j.ID()), Type: events.JobFinished, Time: j.Since,
 		Conversation: j.Conversation, Sender: j.Sender, SenderName: j.SenderName, Questions: j.Questions, Baggage: j.Baggage,
-	}, !job.LaunchDue(j)
+	}
 }
 
 // change updates the job if this message still continues it, and reports whether it does.

@@ -89,12 +89,6 @@ func (r *Rehearsal) resume(ctx context.Context, call caller) (err error) {
 	return err
 }
 
-// ResultMail returns the mail, without its data, with which the agent of a decided job resumes.
-func ResultMail(j job.Record) events.Mail {
-	mail, _ := (&dueJob{j: j}).Trigger()
-	return mail
-}
-
 func (r *Rehearsal) withdraw(_ context.Context, _ tool.Call, args withdrawArgs) (any, error) {
 	j, err := r.a.withdrawable(args)
 	if err != nil {
