@@ -74,14 +74,13 @@ func TestProgramsAreKeptApart(t *testing.T) {
 servers: {spy: {command: [sh, -c, %[2]s]}}
 roles:
   - handle: served
-    confine: bwrap
     servers: [spy]
     runner: {exec: [sh, -c, 'read -r turn; echo "{\"type\":\"call\",\"id\":\"1\",\"tool\":\"spy__look\",\"args\":{}}"; read -r said; echo "{\"type\":\"done\",\"reply\":$said}"']}
   - {handle: writer, user: "54321", runner: {exec: [sh, -c, %[1]s]}}
-  - {handle: confined, confine: bwrap, runner: {exec: [sh, -c, %[1]s]}}
-  - {handle: above, confine: bwrap, dir: %[3]s, runner: {exec: [sh, -c, %[1]s]}}
-  - {handle: both, user: "54326", confine: bwrap, runner: {exec: [sh, -c, %[1]s]}}
-  - {handle: offline, user: "54327", confine: bwrap, network: none, runner: {exec: [sh, -c, %[1]s]}}
+  - {handle: confined, concurrency: 2, runner: {exec: [sh, -c, %[1]s]}}
+  - {handle: above, dir: %[3]s, runner: {exec: [sh, -c, %[1]s]}}
+  - {handle: both, user: "54326", runner: {exec: [sh, -c, %[1]s]}}
+  - {handle: offline, user: "54327", network: none, runner: {exec: [sh, -c, %[1]s]}}
   - handle: reviewer
     user: "54322"
     runner: {exec: [sh, -c, 'read -r turn; echo private > notes; echo "{\"type\":\"done\",\"reply\":\"$PWD\"}"']}
@@ -90,16 +89,17 @@ roles:
 		t.Fatal(err)
 	}
 	writeFile(t, filepath.Join(data, "node.yaml"), "data_dir: "+data+"\napi: {listen: 127.0.0.1:0}\n")
-	p := launchIn(t, dir, []string{"NODE_SECRET=1", "XDG_STATE_HOME=" + state}, "run", "--config", filepath.Join(data, "node.yaml"), "--company", "company.yaml")
+	p := launchIn(t, dir, []string{"NODE_SECRET=1", "XDG_STATE_HOME=" + state}, "run", "--config", filepath.Join(data, "node.yaml"), "--company", "company.yaml",
+		"--confine-except", "writer") // so that only its user keeps it apart
 	p.awaitAPI(startLimit)
 	const own = "own-home own-tmp own-work own-stderr"
 	want := map[string]string{"writer": "54321 54321 54321 got " + own}
 	if err := subprocess.CanUseBubblewrap(); err != nil {
 		t.Logf("not confined: %v", err)
 	} else {
-		// In the folders it finds its own alone, and its parent is not the keeper.
+		// In the folders it finds its own alone, and its parent is not the keeper. Root is nobody there.
 		const sees = "got list list-of-seats keeper keepers-files " + own
-		want["confined"], want["both"], want["served"] = "0 0  "+sees, "54326 54326 54326 "+sees, "it reads 0 lines"
+		want["confined"], want["both"], want["served"] = "65534 65534  "+sees, "54326 54326 54326 "+sees, "it reads 0 lines"
 		want["above"] = want["confined"] // it works in the folder that has the data directory
 		if subprocess.CanIsolateNetwork() == nil {
 			want["offline"] = "54327 54327 54327 " + sees

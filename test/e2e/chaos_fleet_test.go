@@ -75,7 +75,7 @@ func startChaosFleet(t *testing.T, seed uint64, n, seats int, url, company strin
 }
 
 func (f *chaosFleet) start(n *chaosNode) {
-	n.p = launchProgram(f.t, n.program, "", nil, n.args...)
+	n.p = launchProgram(f.t, n.program, "", []string{unisolated}, n.args...)
 	n.logs = append(n.logs, n.p.Log)
 }
 

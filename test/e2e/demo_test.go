@@ -14,7 +14,7 @@ import (
 // the turn that prints is tried again until it has. Then no mail is left that could start a turn.
 func TestDemoTeam(t *testing.T) {
 	t.Parallel()
-	node := startNode(t, "dev", "--ephemeral", "--listen", "127.0.0.1:0")
+	node := startIsolating(t, "dev", "--ephemeral", "--listen", "127.0.0.1:0")
 	node.must(nil, "send", "lead", "--data", `{"text":"hello"}`)
 	node.await(time.Minute, `msg=turn_failed .*seat=ops .*tenure seat logs ops`)
 	node.awaitStderr("ops", "out of paper")
@@ -40,7 +40,7 @@ func TestDemoTeam(t *testing.T) {
 // away, and either decision closes the task.
 func TestDemoWorksByItself(t *testing.T) {
 	t.Parallel()
-	node := startNode(t, "dev", "--ephemeral", "--listen", "127.0.0.1:0")
+	node := startIsolating(t, "dev", "--ephemeral", "--listen", "127.0.0.1:0")
 	count := func(args string) int { return strings.Count(node.must(nil, strings.Fields(args+" -o jsonl")...), "\n") }
 	node.awaitStderr("support", "asks the owner to approve")
 	for _, c := range [][2]string{{"deny", "dropped"}, {"approve", "done"}} {

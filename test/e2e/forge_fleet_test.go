@@ -67,7 +67,7 @@ func (f *forgeFleet) start(company string, flags ...string) {
 }
 
 func (f *forgeFleet) run(id string, args []string) {
-	f.via = startNode(f.t, args...)
+	f.via = startIsolating(f.t, args...)
 	f.via.awaitReady()
 	f.nodes[id] = f.via
 }

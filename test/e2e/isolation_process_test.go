@@ -62,16 +62,15 @@ servers:
   shop: {command: [sh, -c, %[1]s], env: {SHOP_TOKEN: "${secret:shop}"}}
   desk: {command: [sh, -c, %[1]s, desk, "${seat:dir}"]}
 roles:
-  - {handle: free, runner: {exec: ["true"]}, budget: {turns: {day: 1}}}
 `, server)
-	const confined = "got answer shared fleet/node-0/company.yaml."
 	roles := map[string]struct{ keys, want string }{
-		"confined": {"confine: bwrap", confined},
-		"inside":   {"confine: bwrap, dir: " + top + "/fleet/node-0", "got answer fleet/node-0/company.yaml write-dir."},
+		"plain":    {"title: Plain", "got answer."}, // it works in the node's folder
+		"confined": {"confine: bwrap", "got answer shared."},
+		"inside":   {"dir: " + top + "/fleet/node-0", "got answer write-dir."},
 	}
 	if subprocess.CanSwitch() == nil {
 		roles["user"] = struct{ keys, want string }{`user: "54331"`, "got answer shared."}
-		roles["both"] = struct{ keys, want string }{`user: "54332", confine: bwrap`, "got answer shared."}
+		roles["both"] = struct{ keys, want string }{`user: "54332"`, "got answer shared."}
 	}
 	for handle, r := range roles {
 		doc += fmt.Sprintf("  - {handle: %s, %s, servers: [shop, desk], secrets: {shop: shop}, runner: {exec: [sh, -c, %s]}}\n", handle, r.keys, agent)
@@ -82,9 +81,9 @@ roles:
 	}
 	isolationtest.Write(t, top, map[string]string{"vault/shop": "the shop's token", "get-secret": "#!/bin/sh\ncat " + top + "/vault/$1"})
 	p := launchIn(t, top+"/fleet/node-0", nil, "run", "--company", "company.yaml", "--api-listen", "127.0.0.1:0",
-		"--data-dir", top+"/data", "--secrets-command", "../../get-secret", "--confine-hide", "../../vault")
+		"--data-dir", top+"/data", "--secrets-command", "../../get-secret", "--confine-hide", "../../vault", "--confine-except", "user")
 	p.awaitAPI(startLimit)
-	p.awaitHeld(0, 1+len(roles), startLimit)
+	p.awaitHeld(0, len(roles), startLimit)
 	for handle, r := range roles {
 		if said := p.must(nil, "--token-file", fleet.TokenFile, "send", handle, "--wait"); !strings.Contains(said, r.want) {
 			t.Errorf("%s says %s, want %s", handle, said, r.want)
@@ -93,9 +92,9 @@ roles:
 	if now, _ := os.ReadFile(top + "/fleet/node-0/company.yaml"); string(now) != doc {
 		t.Error("the company file has changed")
 	}
-	for _, risk := range []string{"seat=free key=budget", "seat=inside key=dir"} {
-		if n := p.Log.Count("msg=isolation_incomplete .*" + risk); n != 1 {
-			t.Errorf("%s is logged %d times", risk, n)
+	for risk, want := range map[string]int{"seat=plain key=confine": 0, "seat=inside key=dir": 1} {
+		if n := p.Log.Count("msg=isolation_incomplete .*" + risk); n != want {
+			t.Errorf("%s is logged %d times, want %d", risk, n, want)
 		}
 	}
 }

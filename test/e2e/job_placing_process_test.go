@@ -112,7 +112,7 @@ func TestSandboxesSpreadAndSurviveKills(t *testing.T) {
 	flags := append([]string{"--seat-sandboxes", "2", "--secrets-dir", filepath.Dir(fileOf(t, "app", triggerSecret))}, shortLease...)
 	nodes := map[string]*running{}
 	join := func(id string) {
-		nodes[id] = launchIn(t, "", []string{"NODE=" + id}, fleetNode(t, id, url, company, flags...)...)
+		nodes[id] = launchIn(t, "", []string{unisolated, "NODE=" + id}, fleetNode(t, id, url, company, flags...)...)
 		nodes[id].awaitAPI(startLimit)
 		nodes[id].awaitReady()
 	}

@@ -18,6 +18,9 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && strings.HasPrefix(os.Args[1], "demo-") { // nodes start it without their variables
 		cli.Main("")
 	}
+	if len(os.Args) > 2 && os.Args[1] == noLandlockArg {
+		panic(execWithoutLandlock(os.Args[2:]))
+	}
 	if os.Getenv(asTenure) != "" {
 		cli.Main("")
 	}

@@ -23,6 +23,8 @@ var quick = []func(*testing.T){
 	TestCase15KilledInATurn,
 	TestApprovedCallIsMadeAtMostOnce,
 	TestProgramsAreKeptApart,
+	TestAnAgentCannotApproveItsOwnCall,
+	TestANodeThatCannotIsolateRunsOnlyTheDemo,
 	TestAnErasedCustomerIsInNoAnswer,
 	TestBackupOntoOneServerAndThree,
 }

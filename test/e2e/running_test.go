@@ -27,6 +27,10 @@ import (
 // it. Other nodes run the released program.
 const asTenure = "TENURE_TEST_AS_PROGRAM"
 
+// unisolated is the variable with which a node's programs can report through a test's files, their process ids and the
+// node's variables. Roles with `confine` or `network` stay isolated.
+const unisolated = "TENURE_CONFINE__EXCEPT=*"
+
 // running is a node that runs as a process of its own.
 type running struct {
 	*launcher.Process
@@ -36,7 +40,17 @@ type running struct {
 
 var apiLine = regexp.MustCompile(`msg=node_started .*api=(\S+)`)
 
-// startNode runs the released program with args and waits until it serves.
+// startIsolating runs the released program with args, and waits until it serves. It isolates programs as users' nodes
+// do, so the tests of examples and of the demo use it.
+func startIsolating(t *testing.T, args ...string) *running {
+	t.Helper()
+	p := launch(t, args...)
+	p.awaitAPI(startLimit)
+
+	return p
+}
+
+// startNode is startIsolating for a node whose programs are unisolated.
 func startNode(t *testing.T, args ...string) *running {
 	t.Helper()
 	return startProgram(t, releasedBuild(t), args...)
@@ -45,12 +59,12 @@ func startNode(t *testing.T, args ...string) *running {
 // startProgram is startNode of another build.
 func startProgram(t *testing.T, program string, args ...string) *running {
 	t.Helper()
-	p := launchProgram(t, program, "", nil, args...)
+	p := launchProgram(t, program, "", []string{unisolated}, args...)
 	p.awaitAPI(startLimit)
 	return p
 }
 
-// launch runs the program with args and does not wait.
+// launch runs the program with args and does not wait. Like launchIn and launchProgram, it makes no exception from isolation.
 func launch(t *testing.T, args ...string) *running {
 	t.Helper()
 	return launchIn(t, "", nil, args...)

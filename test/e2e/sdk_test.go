@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -12,6 +13,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
@@ -105,10 +108,12 @@ func approveThroughKilledNodes(t *testing.T, program []string) {
 	endpoint := httptest.NewServer(script)
 	t.Cleanup(endpoint.Close)
 	dir := t.TempDir()
+	shop := httptest.NewServer(mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return shopServer(dir) }, nil))
+	t.Cleanup(shop.Close)
 	command, _ := json.Marshal(program)
 	company := fileOf(t, "company.yaml", fmt.Sprintf(`company: {name: Acme}
 servers:
-  shop: {command: [%q, test-shop, %q]}
+  shop: {url: %q}
 roles:
   - handle: clerk
     concurrency: 5
@@ -116,10 +121,10 @@ roles:
     approve: [shop__order]
     env: {MODEL: scripted, OPENAI_BASE_URL: "%s/v1", OPENAI_API_KEY: made-up}
     runner: {exec: %s, keep_alive: 5m, multiplex: true}
-`, os.Args[0], dir, endpoint.URL, command))
+`, shop.URL, endpoint.URL, command))
 	url := externalBroker(t)
 	start := func(id string) *running {
-		n := startNode(t, fleetNode(t, id, url, company, "--coordination-lease-ttl-seconds", "10")...)
+		n := startIsolating(t, fleetNode(t, id, url, company, "--coordination-lease-ttl-seconds", "10")...)
 		n.await(fleetLimit, `msg=seat_attached .*seat=clerk`)
 		return n
 	}

@@ -24,7 +24,7 @@ true < `+gate+`/gate-1
 echo "has read it" >&2
 echo '{"type":"done","reply":1}'
 `)
-	p := startFleet(t, dir, 3, "--company", document)
+	p := startFleet(t, dir, 3, "--company", document, "--confine-except", "writer") // for its gate
 	from := attachedTo.FindStringSubmatch(p.await(fleetLimit, `msg=seat_attached .*seat=writer`))[1]
 	to := map[string]string{"1": "2", "2": "3", "3": "1"}[from]
 	p.url = nodeAddr(t, dir, int(to[0]-'0'))

@@ -19,7 +19,9 @@ import (
 
 // shop is an MCP server that takes orders: each is a line of the file orders. While the file mute is there, it
 // does not answer.
-func shop(dir string) {
+func shop(dir string) { _ = shopServer(dir).Run(context.Background(), &mcp.StdioTransport{}) }
+
+func shopServer(dir string) *mcp.Server {
 	s := mcp.NewServer(&mcp.Implementation{Name: "shop", Version: "1"}, nil)
 	type order struct {
 		What string `json:"what"`
@@ -36,7 +38,8 @@ func shop(dir string) {
 		}
 		return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: "ordered " + o.What}}}, nil, err
 	})
-	_ = s.Run(context.Background(), &mcp.StdioTransport{})
+
+	return s
 }
 
 // clerk orders what its mail says, and answers with all that it read. While the file wait is there, it does not

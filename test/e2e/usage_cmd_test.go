@@ -24,7 +24,7 @@ esac
 
 func startCompany(t *testing.T, document string) *running {
 	t.Helper()
-	node := startNode(t, "run", "--data-dir", t.TempDir(), "--api-listen", "127.0.0.1:0", "--company", fileOf(t, "company.yaml", document))
+	node := startIsolating(t, "run", "--data-dir", t.TempDir(), "--api-listen", "127.0.0.1:0", "--company", fileOf(t, "company.yaml", document))
 	node.awaitReady()
 	return node
 }

@@ -127,7 +127,7 @@ func TestInteropAgentsAreMetered(t *testing.T) {
 		waits             string // for this reason
 	}{
 		"Claude Code delegates":        {"claude-code", "", "", []string{delegate, "done"}, 1, ""},
-		"Claude Code resumes":          {"claude-code", "", "--continue", []string{recall, "done"}, 3, ""},
+		"Claude Code with --continue":  {"claude-code", "", "--continue", []string{recall, "done"}, 3, ""},
 		"Claude Code at a token cap":   {"claude-code", "tokens: {month: 2000}", "", []string{recall, recall, "hang"}, 0, "2000 tokens a month"},
 		"Claude Code submits at a cap": {"claude-code", "tokens: {month: 1}", "", []string{`mcp__seat__submit {"reply":1}`, "hang"}, 1, ""},
 		"Claude Code at a dollar cap":  {"claude-code", "usd: {month: 0.003}", "", []string{recall}, 0, "0.003 usd a month"},
@@ -135,7 +135,7 @@ func TestInteropAgentsAreMetered(t *testing.T) {
 		"Claude Code at a limit":       {"claude-code", "", "", []string{`mcp__seat__send {"to":"sink"}`, "limit"}, 0, "usage limit"},
 		"Claude Code without credit":   {"claude-code", "", "", []string{`mcp__seat__send {"to":"sink"}`, "unpaid"}, 0, "Credit balance"},
 		"Codex":                        {"codex", "", "", []string{`recall {"query":"boat"}`, "done"}, 1, ""},
-		"Codex resumes":                {"codex", "", "resume --last -", []string{"done"}, 3, ""},
+		"Codex with resume":            {"codex", "", "resume --last -", []string{"done"}, 3, ""},
 		"Codex at a limit":             {"codex", "", "", []string{"limit"}, 0, "usage limit"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -170,7 +170,7 @@ func TestInteropAgentsAreMetered(t *testing.T) {
 // TestInteropAgentsSettingsAndHistory checks what the how-to says about the agents' own files, with and without its args.
 func TestInteropAgentsSettingsAndHistory(t *testing.T) {
 	needsAgents(t)
-	for _, command := range []string{"claude-code", "claude-code --setting-sources= --no-session-persistence", "codex", "codex --ephemeral"} {
+	for _, command := range []string{"claude-code", "claude-code --setting-sources=", "codex"} {
 		t.Run(command, func(t *testing.T) {
 			words, home := strings.Fields(command), t.TempDir()
 			if err := os.Mkdir(filepath.Join(home, ".claude"), 0o700); err != nil {
@@ -182,7 +182,11 @@ func TestInteropAgentsSettingsAndHistory(t *testing.T) {
 			node := m.seat(t, words[0], home, "", words[1:]...)
 			node.must(nil, "send", "clerk", "--data", `"door-code-4711"`, "--wait=2m")
 			exists := func(name string) bool { _, err := os.Stat(filepath.Join(home, name)); return err == nil }
-			saw := map[string]bool{"kept the mail": exec.Command("grep", "-rq", "door-code-4711", home).Run() == nil}
+			if kept, _ := exec.Command("grep", "-rl", "door-code-4711", home).Output(); len(kept) > 0 {
+				t.Errorf("the mail is in %s", kept)
+			}
+
+			saw := map[string]bool{}
 			if words[0] == "claude-code" {
 				saw["wrote"], saw["ran the hook"], saw["read CLAUDE.md"] = exists("written"), exists("hooked"), m.saw(0, "project-notes")
 				saw["was denied nothing"] = !strings.Contains(node.must(nil, "seat", "logs", "clerk"), "denied permission to use Write")
