@@ -36,13 +36,6 @@ func (d Deps) turnScope(r tool.Run) knowledge.Scope {
 	return knowledge.Scope{Name: cmp.Or(r.Baggage.Scope, mode.Scope("", "", cmp.Or(r.WorkKey, r.ID))), Mode: mode}
 }
 
-// ScopeName names the part of the memory that a turn or reflection under way uses; "" is that of the work
-// without a scope.
-func (m *Memories) ScopeName(r tool.Run) string {
-	scope, _ := m.caller(r)
-	return scope.Name
-}
-
 // caller returns the scope of a tool call, and the origin of what it writes.
 func (m *Memories) caller(r tool.Run) (knowledge.Scope, events.Origin) {
 	scope, o := m.turnScope(r), origin(r)

@@ -47,7 +47,7 @@ func userOf(role company.Role) (*subprocess.User, error) {
 
 // isolation returns what decides what programs see.
 func (n *Node) isolation() isolation.Node {
-	node := isolation.Node{Config: n.Config, Company: n.company}
+	node := isolation.Node{Config: n.Config, SeatsDir: n.SeatsDir, Company: n.company}
 	if n.Company != nil {
 		node.CompanyFile = n.Company.Name
 	}

@@ -68,12 +68,13 @@ func (n *Node) checkServer(ctx context.Context, role company.Role, s company.Too
 	}
 
 	program := subprocess.Program{Command: s.Command, User: user, Limits: subprocess.Limits(role.Limits)}
-	isolated, err := n.isolation().Role(role).Isolates(s.Command, user)
+	seat := n.isolation().Role(role)
+	isolated, err := seat.Isolates(s.Command, user)
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.Command[0], err)
 	}
 	if isolated {
-		program.Confined = &subprocess.Confinement{}
+		program.Confined = seat.Confine(isolation.Program{Command: s.Command})
 	}
 
 	if err := program.Check(); err != nil {

@@ -43,7 +43,7 @@ func Check(ctx context.Context, spec events.SandboxSpec, secrets Secrets, seat i
 		isolated, noIsolation = seat.Isolates(spec.Command, as)
 	}
 	if isolated {
-		program.Confined = &subprocess.Confinement{Mounts: isolation.Mounts(spec.Command)}
+		program.Confined = seat.Confine(isolation.Program{Command: spec.Command, Mounts: isolation.Mounts(spec.Command)})
 	}
 	if isolated && spec.Network != nil {
 		program.Network = &subprocess.Network{}

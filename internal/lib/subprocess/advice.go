@@ -33,10 +33,9 @@ func Advice(output ...string) string {
 	return ""
 }
 
-// Advice returns what to do if the program seems to have failed for its confinement, as a part of an error that begins with
-// a semicolon, or "". said is what it wrote beside stderr. Call it after End.
-func (c *Child) Advice(said ...string) string {
-	if advice := Advice(slices.Concat(said, c.LastWords())...); c.confined && advice != "" {
+// Advice is the function of that name for a program's last words, as a part of an error. Call it after End.
+func (c *Child) Advice() string {
+	if advice := Advice(c.LastWords()...); c.confined && advice != "" {
 		return "; " + advice
 	}
 

@@ -80,7 +80,7 @@ func findBubblewrap(user *User) (bubblewrap, error) {
 
 func probeBubblewrap(path string, user *User) (bubblewrap, error) {
 	if user == nil && os.Geteuid() == 0 { // in a user namespace, root has no special right to other users' folders
-		mapped := bubblewrap{path: path, flags: slices.Concat(commonFlags, asNobody), as: &User{Name: "root"}}
+		mapped := bubblewrap{path: path, flags: slices.Concat(commonFlags, asNobody), as: plainRoot}
 		if mapped.probe(nil) == nil {
 			return mapped, nil
 		}
@@ -156,6 +156,11 @@ func wrapped(bwrap int) (program, group int, ok bool) {
 			first = p
 		}
 	}
+	if first.pid == 0 {
+		return 0, 0, false
+	}
 
-	return first.pid, first.session, first.pid != 0
+	group, err := syscall.Getpgid(first.pid) // it may have made one of its own
+
+	return first.pid, group, err == nil
 }

@@ -3,6 +3,7 @@ package subprocess
 import (
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/seat-tenure/tenure/internal/lib/platform"
 )
@@ -73,6 +74,8 @@ func (c Confinement) enforce(t *terms, network *Network) error {
 	switch {
 	case err != nil:
 		return err
+	case t.User == nil && c.closedToRoot() != "":
+		return fmt.Errorf("it is isolated, and without root's special rights it cannot enter %s; run the node as that folder's owner, or move its data", c.closedToRoot())
 	case m.noBubblewrap == nil:
 		return m.bubblewrap.wrap(t, c, network)
 	case network != nil:
@@ -86,6 +89,39 @@ func (c Confinement) enforce(t *terms, network *Network) error {
 		return err
 	}
 	t.Landlock = &ruleset{ABI: m.landlock, Grants: grants}
+
+	return nil
+}
+
+// plainRoot is root without its capabilities, for whom folders' permissions count.
+var plainRoot = &User{Name: "root"}
+
+// closedToRoot returns a folder on the way to Own that a program of a root node cannot enter, "" if there is none.
+func (c Confinement) closedToRoot() string {
+	if os.Geteuid() != 0 {
+		return ""
+	}
+
+	stoppedAt := plainRoot.stops()
+	for _, own := range c.Own {
+		if closed := stoppedAt(own); closed != "" {
+			return closed
+		}
+	}
+
+	return ""
+}
+
+// check returns why the program at path cannot start in the confinement.
+func (c Confinement) check(p Program, path string) error {
+	if err := c.enforce(&terms{Path: path, Args: p.Command, User: p.User}, p.Network); err != nil {
+		return err
+	}
+
+	table := c.mounts(path, nil)
+	if target, _ := Resolve(path); target != "" && !table.at(target).allows(readable) {
+		return fmt.Errorf("%s is among the node's own files or in confine.hide, which no program sees; install it elsewhere", target)
+	}
 
 	return nil
 }

@@ -183,7 +183,14 @@ func TestAConfinedProgramGetsItsSignals(t *testing.T) {
 	eachMechanism(t, func(t *testing.T, _ int, user *subprocess.User) {
 		dir, confined := machine(t)
 		const script = `trap 'echo interrupted' INT; trap 'echo terminated >&2; exit' TERM; echo ready; while :; do sleep 100 & wait; done`
-		c := startConfined(t, subprocess.Program{Command: []string{"sh", "-c", script}, Dir: dir, User: user, Confined: confined})
+		ownGroup := []string{"timeout", "100", "sh", "-c", script}
+		c := startConfined(t, subprocess.Program{Command: ownGroup, Dir: dir, User: user, Confined: confined})
+		<-c.Lines
+		if err := c.End(t.Context(), subprocess.Farewell{}); err != nil || !strings.Contains(fmt.Sprint(c.LastWords()), "terminated") {
+			t.Errorf("in a process group of its own, after SIGTERM: %q, %v", c.LastWords(), err)
+		}
+
+		c = startConfined(t, subprocess.Program{Command: []string{"sh", "-c", script}, Dir: dir, User: user, Confined: confined})
 		<-c.Lines
 		c.Interrupt()
 		if line := <-c.Lines; string(line) != "interrupted" {
@@ -227,6 +234,27 @@ func TestWhatLandlockCannotDoIsRefused(t *testing.T) {
 	p := subprocess.Program{Command: []string{"true"}, Confined: &subprocess.Confinement{}}
 	if _, err := p.Start(); !errors.Is(err, subprocess.ErrCannotConfine) {
 		t.Errorf("without either mechanism: %v", err)
+	}
+}
+
+func TestAProgramThatCouldNeverStartIsRefused(t *testing.T) {
+	if err := errors.Join(subprocess.CanConfine(nil), subprocess.CanSwitch()); err != nil {
+		t.Skip(err)
+	}
+
+	dir := isolationtest.Dir(t)
+	isolationtest.Write(t, dir, map[string]string{"data/agent": "#!/bin/sh", "ada/own/": ""})
+	if err := errors.Join(os.Chown(dir+"/ada", 54321, 54321), os.Chmod(dir+"/ada", 0o750)); err != nil {
+		t.Fatal(err)
+	}
+
+	for want, p := range map[string]subprocess.Program{
+		"install it elsewhere":         {Command: []string{dir + "/data/agent"}, Confined: &subprocess.Confinement{Hidden: []string{dir + "/data"}}},
+		"cannot enter " + dir + "/ada": {Command: []string{"true"}, Confined: &subprocess.Confinement{Own: []string{dir + "/ada/own"}}},
+	} {
+		if err := p.Check(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }
 

@@ -279,7 +279,7 @@ func (p Program) Check() error {
 		return err
 	}
 	if p.Confined != nil {
-		if err := p.Confined.enforce(&terms{Path: path, Args: p.Command, User: p.User}, p.Network); err != nil {
+		if err := p.Confined.check(p, path); err != nil {
 			return err
 		}
 	}

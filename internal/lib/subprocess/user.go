@@ -84,9 +84,12 @@ func (u User) Apart() *User {
 	}
 }
 
+// CertificateVariables name the files that a program must read to trust a server.
+var CertificateVariables = strings.Fields("SSL_CERT_FILE SSL_CERT_DIR NODE_EXTRA_CA_CERTS REQUESTS_CA_BUNDLE CURL_CA_BUNDLE GIT_SSL_CAINFO PIP_CERT")
+
 // commonVariables are those of a node that any program gets.
-var commonVariables = strings.Fields("PATH LANG LC_ALL LC_CTYPE TZ HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY " +
-	"http_proxy https_proxy all_proxy no_proxy SSL_CERT_FILE SSL_CERT_DIR NODE_EXTRA_CA_CERTS REQUESTS_CA_BUNDLE CURL_CA_BUNDLE GIT_SSL_CAINFO PIP_CERT")
+var commonVariables = append(strings.Fields("PATH LANG LC_ALL LC_CTYPE TZ HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY "+
+	"http_proxy https_proxy all_proxy no_proxy"), CertificateVariables...)
 
 // common returns what of a node's environment is for any program.
 func common(environ []string) (env []string) {

@@ -70,14 +70,11 @@ var toolchainVariables = []struct{ name, dir, proof string }{
 	{"MISE_DATA_DIR", "~/.local/share/mise", "~/.local/share/mise"},
 }
 
-// certificates are the variables that name what a program must read to trust a server.
-var certificates = []string{"SSL_CERT_FILE", "SSL_CERT_DIR", "NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "GIT_SSL_CAINFO", "PIP_CERT"}
-
 // toolchains returns what every program can read: the toolchains, the certificates, and the folders on PATH with what
 // their programs load.
 func (a account) toolchains(changeable []string) []string {
 	paths := a.expand(toolchains)
-	for _, name := range certificates {
+	for _, name := range subprocess.CertificateVariables {
 		paths = append(paths, absolute([]string{os.Getenv(name)})...)
 	}
 	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {

@@ -15,7 +15,7 @@ func Risks(cfg nodeconfig.Config, c company.Company) (risks []company.Risk) {
 	var first *company.Role // whose programs are isolated
 	told := map[string]bool{}
 	for _, r := range c.Roles {
-		if !startsPrograms(r) || (excepts(cfg, r.Handle) && !r.Confine && r.Network == nil) {
+		if !startsPrograms(r) || (Node{Config: cfg}).Role(r).excepted() {
 			continue
 		}
 		if first == nil {
@@ -90,7 +90,7 @@ func unshown(cfg nodeconfig.Config, key string, entries []string) (reasons []str
 	}
 
 	here := thisUser()
-	hidden := resolvedAll(Hidden(cfg))
+	hidden := resolvedAll(hiddenBeside(cfg, here.homes))
 	for _, entry := range entries {
 		target := ""
 		if paths := here.expand([]string{entry}); len(paths) > 0 {

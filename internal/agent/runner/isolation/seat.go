@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/seat-tenure/tenure/events"
@@ -16,6 +17,7 @@ import (
 // Node has the facts of a node that decide what its programs see.
 type Node struct {
 	Config      nodeconfig.Config
+	SeatsDir    string                 // has the folders of all programs
 	CompanyFile string                 // "" for none
 	Company     func() company.Company // in force
 }
@@ -28,11 +30,13 @@ type Seat struct {
 	always bool
 	// apart: the role has `user` or `confine`, so its programs borrow nothing from the node's user.
 	apart bool
+	// hasUser: its programs may be unable to read even the toolchains of the node's user.
+	hasUser bool
 }
 
 // Role returns what decides for the agent and the servers of a role.
 func (n Node) Role(r company.Role) Seat {
-	return Seat{node: &n, handle: r.Handle, always: r.Confine || r.Network != nil, apart: r.Confine || r.User != ""}
+	return Seat{node: &n, handle: r.Handle, always: r.Confine || r.Network != nil, apart: r.Confine || r.User != "", hasUser: r.User != ""}
 }
 
 // Sandbox returns what decides for a seat's local sandbox. One that gets its model or repository through the node has no
@@ -40,7 +44,7 @@ func (n Node) Role(r company.Role) Seat {
 func (n Node) Sandbox(handle string, s events.SandboxSpec) Seat {
 	proxied := s.Model != nil || s.Repository != nil
 
-	return Seat{node: &n, handle: handle, always: s.Confine || s.Network != nil, apart: s.Confine || s.User != "" || proxied}
+	return Seat{node: &n, handle: handle, always: s.Confine || s.Network != nil, apart: s.Confine || s.User != "" || proxied, hasUser: s.User != ""}
 }
 
 // Apart reports whether the seat's programs get neither the login nor the variables of the node's user, and work in
@@ -50,7 +54,7 @@ func (s Seat) Apart() bool { return s.apart }
 // Isolates reports whether a program is confined. user runs it, nil for the node's. If it should be confined and
 // cannot, the error names the ways out.
 func (s Seat) Isolates(command []string, user *subprocess.User) (bool, error) {
-	if s.node == nil || (!s.always && excepts(s.node.Config, s.handle)) {
+	if s.node == nil || s.excepted() {
 		return false, nil
 	}
 
@@ -71,8 +75,10 @@ func (s Seat) Isolates(command []string, user *subprocess.User) (bool, error) {
 const WaysOut = "give the role a `user`, or name its handle in confine.except of the node file (tenure dev: --confine-except), " +
 	"which leaves its programs all rights of the node's user"
 
-func excepts(c nodeconfig.Config, handle string) bool {
-	return slices.Contains(c.Confine.Except, handle) || slices.Contains(c.Confine.Except, nodeconfig.AllSeats)
+func (s Seat) excepted() bool {
+	except := s.node.Config.Confine.Except
+
+	return !s.always && (slices.Contains(except, s.handle) || slices.Contains(except, nodeconfig.AllSeats))
 }
 
 // isDemo reports whether the program is one of the demo's, which only follow their script.
@@ -103,14 +109,14 @@ func (s Seat) Confine(p Program) *subprocess.Confinement {
 	here := thisUser()
 	dirs := roleDirs(n.Company())
 	// A program could put a link in a folder that it can change, and so choose what the next one is shown.
-	changeable := slices.Concat(dirs, resolvedAll(absolute([]string{n.Config.DataDir})))
+	changeable := slices.Concat(dirs, resolvedAll([]string{n.SeatsDir}))
 	named := append(namedByCommand(p.Command, p.InWorkdir, changeable), namedByCommand(p.Also, false, changeable)...)
 	shown := slices.Concat(named, here.toolchains(changeable), here.expand(p.Read), absolute(n.Config.Confine.Show))
 	slices.Sort(shown)
 	shown = slices.DeleteFunc(slices.Compact(shown), func(path string) bool { return !exists(path) || linkedIn(path, changeable) })
 
 	c := &subprocess.Confinement{
-		Hidden: Hidden(n.Config), ReadOnly: ReadOnly(n.Config, n.CompanyFile), Own: slices.Clone(p.Own), Mounts: p.Mounts,
+		Hidden: hiddenBeside(n.Config, here.homes), ReadOnly: ReadOnly(n.Config, n.CompanyFile), Own: slices.Clone(p.Own), Mounts: p.Mounts,
 		Private: append(here.homes, os.TempDir()), Shown: shown,
 	}
 	c.Frozen = Frozen(c.Hidden, dirs)
@@ -124,6 +130,7 @@ func (s Seat) Confine(p Program) *subprocess.Confinement {
 		showWorkdir(c, dir, named)
 		c.Frozen = append(c.Frozen, dir)
 	}
+	c.Private = append(c.Private, othersDirs(dirs, c)...)
 
 	for _, path := range slices.Concat(p.Logins, p.Settings) {
 		if linkedIn(path, changeable) || inAny(resolved(path), resolvedAll(absolute(n.Config.Confine.Hide))) {
@@ -136,6 +143,40 @@ func (s Seat) Confine(p Program) *subprocess.Confinement {
 	}
 
 	return c
+}
+
+// hiddenBeside is Hidden for a user with these home folders. Where the data directory is one of them, as with the Debian
+// package, the entries that begin with a dot are the user's and not the node's: toolchains are installed there.
+func hiddenBeside(cfg nodeconfig.Config, homes []string) []string {
+	hidden := Hidden(cfg)
+	data := resolved(cfg.DataDir)
+	if !slices.Contains(homes, data) {
+		return hidden
+	}
+
+	hidden = slices.DeleteFunc(hidden, func(path string) bool { return resolved(path) == data })
+	entries, _ := os.ReadDir(data) // what cannot be listed stays private with the home folder
+	for _, e := range entries {
+		if !strings.HasPrefix(e.Name(), ".") {
+			hidden = append(hidden, filepath.Join(data, e.Name()))
+		}
+	}
+
+	return hidden
+}
+
+// othersDirs returns the roles' dirs that a program has no business in: it neither works there nor is shown them whole.
+func othersDirs(dirs []string, c *subprocess.Confinement) []string {
+	if len(dirs) == 0 {
+		return nil
+	}
+
+	own := resolvedAll(c.Own)
+	shown := resolvedAll(c.Shown)
+
+	return slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool {
+		return dir == "/" || inAny(dir, own) || slices.Contains(shown, dir)
+	})
 }
 
 // showWorkdir shows the node's working directory, without the entries that only their owner may read: backups, exports

@@ -2,6 +2,7 @@ package isolation_test
 
 import (
 	"bytes"
+	"cmp"
 	"os"
 	"os/exec"
 	"slices"
@@ -30,7 +31,8 @@ func userMachine(t testing.TB, dir string) (home string, files []string) {
 	home = dir + "/home"
 	files = strings.Fields(`.ssh/key .npmrc .cargo/credentials .cargo/bin/cargo .pyenv/versions/python notes/todo extra/prices elsewhere/agent.py elsewhere/other.py
 		envs/a/pyvenv.cfg envs/a/lib/package envs/b/pyvenv.cfg envs/b/lib/package web/bot/index.js web/node_modules/package web/.env
-		project/prices project/data/token project/backup.tar project/fleet/ca.key project/fleet/public project/mine/agent.py project/mine/lib.py`)
+		project/prices project/data/token project/backup.tar project/fleet/ca.key project/fleet/public project/mine/agent.py project/mine/lib.py
+		project/payroll/salaries`)
 	for _, file := range files {
 		if err := os.MkdirAll(home+"/"+file[:max(0, strings.LastIndex(file, "/"))], 0o755); err != nil {
 			t.Fatal(err)
@@ -89,9 +91,9 @@ func run(t testing.TB, c *subprocess.Confinement, script string, meanwhile func(
 func TestWhatAProgramReadsBelowTheHomeFolder(t *testing.T) {
 	const always = ".cargo/bin/cargo .pyenv/versions/python"
 	for name, c := range map[string]struct {
-		args, show, workdir string // ~ is the home folder
-		published           bool
-		want                string
+		args, show, workdir, data string // ~ is the home folder
+		published                 bool
+		want                      string
 	}{
 		"nothing named":             {want: "project/prices"},
 		"a script":                  {args: "~/elsewhere/agent.py", want: "project/prices elsewhere/agent.py"},
@@ -103,6 +105,8 @@ func TestWhatAProgramReadsBelowTheHomeFolder(t *testing.T) {
 		"the node's files and home": {args: "data/token ~ ..", want: "project/prices"},
 		"what a program planted":    {args: "~/work/planted.py ~/work/script", show: "~/work/planted.py", want: "project/prices"},
 		"confine.show":              {show: "~/extra backup.tar fleet/public data", want: "project/prices extra/prices project/backup.tar project/fleet/public"},
+		"another role's dir, shown": {show: "payroll", want: "project/prices project/payroll/salaries"},
+		"the data in home":          {data: "~", workdir: "~", args: "project/prices", show: "~/notes"},
 		"published":                 {published: true},
 		"started in home":           {workdir: "~", args: "elsewhere/agent.py", want: "elsewhere/agent.py"},
 	} {
@@ -121,8 +125,8 @@ func TestWhatAProgramReadsBelowTheHomeFolder(t *testing.T) {
 				for _, workdir := range words(c.workdir) {
 					t.Chdir(workdir)
 				}
-				cfg := nodeconfig.Config{DataDir: home + "/project/data", Confine: nodeconfig.ConfineSection{Show: words(c.show)}}
-				seat := nodeWith(cfg, company.Role{Dir: home + "/work"}).Role(company.Role{})
+				cfg := nodeconfig.Config{DataDir: words(cmp.Or(c.data, "~/project/data"))[0], Confine: nodeconfig.ConfineSection{Show: words(c.show)}}
+				seat := nodeWith(cfg, company.Role{Dir: home + "/work"}, company.Role{Dir: home + "/project/payroll"}).Role(company.Role{})
 				confined := seat.Confine(isolation.Program{Command: append([]string{"sh"}, words(c.args)...), InWorkdir: true, Published: c.published})
 
 				got := run(t, confined, "cd "+home+"; cat "+strings.Join(files, " "), func() {})

@@ -11,7 +11,7 @@ import (
 // Variables returns what a confined program of the seat gets of the node's user, beside the variables that any program
 // gets: where the toolchains are and, unless the role limits its network, the package registries.
 func (s Seat) Variables() (vars []string) {
-	if s.apart {
+	if s.hasUser {
 		return nil
 	}
 
@@ -41,7 +41,7 @@ type registry struct {
 var registries = []registry{
 	{[]string{"npm_config_registry", "NPM_CONFIG_REGISTRY"}, []string{"~/.npmrc"}, lazy.Regexp(`(?m)^\s*registry\s*=\s*"?([^"\s]+)`)},
 	{[]string{"PIP_INDEX_URL"}, []string{"~/.config/pip/pip.conf", "~/.pip/pip.conf"}, lazy.Regexp(`(?m)^\s*index[-_]url\s*[=:]\s*(\S+)`)},
-	{[]string{"UV_DEFAULT_INDEX", "UV_INDEX_URL"}, []string{"~/.config/uv/uv.toml"}, lazy.Regexp(`(?m)^\s*(?:index-)?url\s*=\s*["']([^"']+)`)},
+	{[]string{"UV_DEFAULT_INDEX", "UV_INDEX_URL"}, []string{"~/.config/uv/uv.toml"}, lazy.Regexp(`(?m)^\s*index-url\s*=\s*["']([^"']+)`)},
 }
 
 // registries returns the variables that name the user's package registries, without their tokens.

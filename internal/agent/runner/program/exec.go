@@ -118,7 +118,7 @@ func (e Exec) check(ctx context.Context, command []string) error {
 		e.agent.Layout = session.LayoutOf(command)
 	}
 	if isolated {
-		e.own = []string{e.Dir}
+		e.own = []string{e.Dir, e.Folder.Lasting(program.User).Work}
 		program.Confined = e.confinement(command)
 	}
 	if err := program.Check(); err != nil {

@@ -115,9 +115,6 @@ func (k KeptExec) launch(ctx context.Context, e Exec, req runner.Request, key pr
 	e.kept = true
 	e.skims = k.Multiplex // to learn whose line it was
 	e.Folder.Slot, e.Folder.OneWork = at.index, k.Multiplex
-	if k.Concurrency <= 1 { // the programs of other scopes may have the lower slots
-		e.Folder.Slot = 0
-	}
 	if e, err = e.withFolders(key.scope != "", nil); err != nil {
 		return nil, err
 	}

@@ -23,11 +23,14 @@ type slot struct {
 	private  bool // see seatPrograms
 }
 
-// takeSlot takes the seat's lowest free slot. The caller holds mu.
-func (ps *Programs) takeSlot(s *seatPrograms, private bool) slot {
-	i := slices.Index(s.slots, false)
-	if i < 0 {
-		i, s.slots = len(s.slots), append(s.slots, false)
+// takeSlot takes the seat's lowest free slot from first on. The caller holds mu.
+func (ps *Programs) takeSlot(s *seatPrograms, private bool, first int) slot {
+	i := first
+	for i < len(s.slots) && s.slots[i] {
+		i++
+	}
+	if i >= len(s.slots) {
+		s.slots = append(s.slots, make([]bool, i+1-len(s.slots))...)
 	}
 	if s.slots[i] = true; private {
 		s.private++

@@ -17,6 +17,9 @@ import (
 // defaultMaxIdle is for how many idle seats a node keeps programs.
 const defaultMaxIdle = 100
 
+// maxWaiting bounds the programs that a seat keeps for recent scopes, beyond one for each turn that it may run at once.
+const maxWaiting = 16
+
 // Programs has the programs that a node keeps, and the slots of all that run. The zero value is ready to use.
 type Programs struct {
 	// MaxIdle bounds the seats that have programs and use none. Beyond it, the programs of the longest idle seat are
@@ -113,12 +116,15 @@ func (ps *Programs) claim(seat string, key programKey, concurrency int) (*keptPr
 	p, spare := s.idleWith(key)
 	// A program that waits for another scope's next turn stays, as long as the node has room.
 	waits := spare != nil && spare.key.scope != key.scope && spare.retired.Err() == nil
-	wanted := s.running < concurrency || waits
+	wanted := s.running < concurrency || (waits && s.running < concurrency+maxWaiting)
 	if grows := s.running < s.reserved || (wanted && ps.places.spare()); p == nil && !grows {
 		p = spare
 	}
+	if p == nil && key.scope != "" { // the low slots name the seat's lasting folders
+		return nil, ps.takeSlot(s, false, max(concurrency, 1))
+	}
 	if p == nil {
-		return nil, ps.takeSlot(s, false)
+		return nil, ps.takeSlot(s, false, 0)
 	}
 	p.use()
 	return p, slot{}

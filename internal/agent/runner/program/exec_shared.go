@@ -91,7 +91,7 @@ func (ps *Programs) join(req runner.Request, key programKey) (_ *keptProgram, _ 
 	switch p := s.shared; {
 	case private:
 		if s.private == 0 || ps.places.spare() {
-			return nil, ps.takeSlot(s, true), nil
+			return nil, ps.takeSlot(s, true, 0), nil
 		}
 	case p != nil && p.key == key && p.retired.Err() == nil:
 		p.use()
@@ -102,7 +102,7 @@ func (ps *Programs) join(req runner.Request, key programKey) (_ *keptProgram, _ 
 		_, ending := s.idleWith(key) // which retires those with other secrets
 		if (ending == nil || ending.retired.Err() == nil) && (s.running-s.private < 2 || ps.places.spare()) {
 			s.starting = make(chan struct{})
-			return nil, ps.takeSlot(s, false), nil
+			return nil, ps.takeSlot(s, false, 0), nil
 		}
 	}
 	if ps.places.freed == nil {

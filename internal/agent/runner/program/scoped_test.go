@@ -113,6 +113,21 @@ func TestASeatKeepsAProgramForEachScope(t *testing.T) {
 	}
 }
 
+func TestCustomersProgramsAreBoundedAndLeaveTheSeatItsFolder(t *testing.T) {
+	t.Parallel()
+	k := keptRunner(t, `while read -r turn; do echo "{\"type\":\"done\",\"reply\":\"$PWD\"}"; done`)
+	k.Folder = subprocess.Folder{Path: t.TempDir()}
+	k.Concurrency = 2
+	for scope := range strings.SplitSeq("abcdefghijklmnopqrstuvwxyz", "") {
+		replyIn(t, k, scope)
+	}
+
+	running, _ := os.ReadDir(k.Folder.Path + "/runs")
+	if got := replyIn(t, k, ""); got != k.Folder.Path+"/work" || len(running) != 18 {
+		t.Errorf("beside %d customers' programs, the seat's own mail runs in %s", len(running), got)
+	}
+}
+
 func TestAFailureOnAHiddenPathLeadsToItsKey(t *testing.T) {
 	t.Parallel()
 	hidden := filepath.Join(t.TempDir(), "prices")
