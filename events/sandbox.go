@@ -33,7 +33,7 @@ type SandboxSpec struct {
 	CPU       float64 `json:"cpu,omitempty"`
 	Processes int     `json:"processes,omitempty"`
 
-	// From feature level 6. Confine and Strict are for nodes below level 7, which isolate a sandbox only if they are set.
+	// From feature level 6. Nodes below level 7 isolate a sandbox only if Confine is set. Strict also hides the node's working directory.
 	// Read are hidden paths that show; each is absolute, or begins with ~/ for the home folder of the node's user.
 	Strict bool     `json:"strict,omitempty"`
 	Read   []string `json:"read,omitempty"`

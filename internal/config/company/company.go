@@ -73,7 +73,7 @@ type Role struct {
 	User    string            // of the operating system, by name or number, who runs its program; "" for the node's
 	Dir     string            // where the program works; "" for what suits the runner
 	Limits  Limits            // of its program
-	Confine bool              // nodes below feature level 7 isolate its programs; see readConfine
+	Confine bool              // every node isolates its programs, and lends them no login; see readConfine
 	Servers []ToolServer      // whose tools its agent can call
 	// Network limits what its program and its local sandbox reach; nil: nothing does.
 	Network *events.NetworkSpec

@@ -15,7 +15,7 @@ import (
 const strict = "strict"
 
 // readConfine reads a key that the manual does not have, because this build isolates every program. Stored revisions have
-// it, and nodes below feature level 7 obey it.
+// it, and nodes below feature level 7 isolate only the roles that do. Such a role keeps what the key gave it: see isolation.Seat.
 func (r *Role) readConfine(role strictyaml.Map) {
 	n, has := role.Get("confine")
 	if !has {

@@ -74,8 +74,8 @@ func (s *server) send(ctx context.Context, l *link, method string, params map[st
 	}
 	result, err := l.call(ctx, method, params)
 	if errors.Is(err, mcpclient.ErrExited) && !errors.As(err, new(*mcpclient.RefusedError)) {
-		stderr, _ := l.endProgram(context.WithoutCancel(ctx)) // what is left is ended with the seat
-		err = fmt.Errorf("%w during the call, and may have done it%s", err, stderr)
+		advice, _ := l.endProgram(context.WithoutCancel(ctx)) // what is left is ended with the seat
+		err = fmt.Errorf("%w during the call, and may have done it%s", err, advice)
 	}
 	return result, err
 }

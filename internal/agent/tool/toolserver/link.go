@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/agent/tool/mcpclient"
-	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
@@ -106,8 +105,9 @@ func (s *server) hangs(ctx context.Context, l *link) bool {
 	return hung
 }
 
-// endProgram ends the program, and returns what it wrote to stderr as the end of an error message.
-func (l *link) endProgram(ctx context.Context) (stderr string, err error) {
+// endProgram ends the program, and returns the end of an error message. That does not quote its stderr, which may be about any
+// customer: such errors reach other customers' turns, the node log and the seat's release, where no erasure finds them.
+func (l *link) endProgram(ctx context.Context) (advice string, err error) {
 	err = l.proc.End(ctx, subprocess.Farewell{Polite: true})
-	return l.proc.Advice() + shorten.LastWords(l.proc.LastWords()), err
+	return l.proc.Advice() + "; `tenure seat logs` has its stderr", err
 }

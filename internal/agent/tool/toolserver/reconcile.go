@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/agent/tool"
-	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
 
@@ -263,7 +262,7 @@ func (st *seat) refresh(ctx context.Context, forTurn bool) {
 		st.recheck = backoff{}
 		return
 	}
-	st.log.Warn("server_check_failed", "seat", st.handle, "err", logsafe.Own(st.log, err), "do", "look at the server; the node releases a seat whose server stays unreachable")
+	st.log.Warn("server_check_failed", "seat", st.handle, "err", err, "do", "look at the server; the node releases a seat whose server stays unreachable")
 	if st.recheck.fail(); down && st.recheck.failures >= maxChecks && st.Unreachable != nil {
 		st.Unreachable(st.handle)
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool/mcpclient"
 	"github.com/seat-tenure/tenure/internal/config/secret/oauth"
 	"github.com/seat-tenure/tenure/internal/lib/health"
-	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
@@ -202,8 +201,7 @@ func (s *server) connected(ctx context.Context) (*link, error) {
 		now := time.Now()
 		s.deaths = slices.DeleteFunc(s.deaths, func(at time.Time) bool { return now.Sub(at) > deathsFor })
 		if len(s.deaths) >= maxDeaths {
-			what := fmt.Sprintf("the server %s ended %d times in a minute", s.Name, len(s.deaths))
-			return nil, logsafe.Summarize(errors.New(what+s.why), what)
+			return nil, fmt.Errorf("the server %s ended %d times in a minute%s", s.Name, len(s.deaths), s.why)
 		}
 		s.deaths = append(s.deaths, now)
 		s.log.Warn("server_restarted", "hung", hung, "do", "`tenure seat logs` has its stderr")

@@ -125,12 +125,12 @@ func TestServer(t *testing.T) {
 	}
 }
 
-// TestServerRefusesTheSeat: a server that does not start refuses the seat, and the error names it and what
-// it said last.
+// TestServerRefusesTheSeat: a server that does not start refuses the seat, and the error names it. What it
+// said last goes to the seat's transcript alone.
 func TestServerRefusesTheSeat(t *testing.T) {
 	t.Parallel()
 	for how, says := range map[string]string{
-		"crash":                "the server shop did not answer: it ended; its last words: no key for the shop",
+		"crash":                "the server shop did not answer: it ended; `tenure seat logs` has its stderr",
 		"silent":               "the server shop did not answer: over",
 		"listless":             "the server shop did not list its tools: over",
 		"/no/such/program/ops": "the server shop: /no/such/program/ops could not be started",
@@ -142,11 +142,16 @@ func TestServerRefusesTheSeat(t *testing.T) {
 				shop.Command = []string{how}
 			}
 			b := newBench(t, serves("other", "plain"), shop)
+			var wrote sync.Map
+			b.Wrote = func(_ string, _ uint64, line string, _ bool) { wrote.Store(line, true) }
 			ctx, cancel := context.WithTimeoutCause(t.Context(), 4*time.Second, errors.New("over")) // as the host bounds it
 			defer cancel()
 			err := b.Up(ctx, component.Held{Tenure: commands.Tenure{Lease: events.SeatLease("writer"), Epoch: 3}})
 			if err == nil || !strings.Contains(err.Error(), says) {
-				t.Errorf("got %v, want %q", err, says)
+				t.Fatalf("got %v, want %q", err, says)
+			}
+			if _, told := wrote.Load("server shop: no key for the shop"); told != (how == "crash") || strings.Contains(err.Error(), "no key") {
+				t.Errorf("the transcript has its stderr: %t; the error is %v", told, err)
 			}
 			if n := b.started.Count("writer:servers"); n == nil || *n != 0 {
 				t.Errorf("%v processes are left", n)
@@ -204,11 +209,11 @@ func TestServerThatEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 4 {
-		if _, err := b.call("shop__die", `{}`); err == nil || !strings.Contains(err.Error(), "ended during the call, and may have done it; its last words: out of paper") {
+		if _, err := b.call("shop__die", `{}`); err == nil || !strings.HasSuffix(err.Error(), "ended during the call, and may have done it; `tenure seat logs` has its stderr") {
 			t.Fatalf("got %v", err)
 		}
 	}
-	if _, err := b.call("shop__order", `{}`); err == nil || !strings.Contains(err.Error(), "the server shop ended 3 times in a minute; its last words: out of paper") {
+	if _, err := b.call("shop__order", `{}`); err == nil || !strings.HasSuffix(err.Error(), "the server shop ended 3 times in a minute; `tenure seat logs` has its stderr") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -129,10 +129,11 @@ for (const [proxy, configure] of Object.entries(proxies)) describe(proxy, () => 
     }
     // The proxy's name is only in company.url.
     const config = write('node.yaml', sample('node.yaml', { ':8420': ':0', ':8430': ':0', [name]: 'other.shop.example' }))
+    write('token', token)
     const node = spawn(tenure, [
       'run', '--config', config, '--company', write('company.yaml', JSON.stringify(company)), '--data-dir', dir + '/data', '--secrets-dir', dir + '/secrets',
       '--confine-except', 'support', // its agent waits for a file in dir
-      '--api-tokens', write('token', token), '--api-oidc-issuer', `http://127.0.0.1:${await listen(provider)}`, '--api-oidc-client-id', 'tenure',
+      '--api-tokens', write('tokens', `${token} admin`), '--api-oidc-issuer', `http://127.0.0.1:${await listen(provider)}`, '--api-oidc-client-id', 'tenure',
       '--api-oidc-client-secret-file', write('secret', 'the-secret-of-the-console'),
     ], { stdio: ['ignore', 'ignore', 'pipe'] })
     children.push(node)
