@@ -57,8 +57,9 @@ func TestAnIDBelongsToItsData(t *testing.T) {
 				d.Advance(3 * time.Minute)
 				d.wantOnlyAnnAnswered()
 
-				const told = `"conversation":"anns","outcome":"failed"`
-				if d.parkedFor(mailid.OtherData) == 0 || !strings.Contains(strings.Join(d.callbacks(), "\n"), told) {
+				told := strings.Contains(strings.Join(d.callbacks(), "\n"), `"conversation":"anns","outcome":"failed"`)
+				withPerson := name == "kept for a person" // no apology goes into her conversation
+				if d.parkedFor(mailid.OtherData) == 0 || told == withPerson {
 					t.Errorf("her mail over NATS was not parked and reported: %s", d.callbacks())
 				}
 			})
@@ -141,7 +142,8 @@ func (d *shopDesk) completeWithoutDigests(id, why string) {
 		Outcome: events.OutcomeStopped, Why: why,
 	}
 	if why == "" {
-		c.Outcome, c.Reply = events.OutcomeDone, []byte(`"`+annsMark+`"`)
+		c.Outcome = events.OutcomeDone
+		c.Reply = []byte(`"`+annsMark+`"`)
 		c.Origins = map[string]events.MailOrigin{id: {Sender: "chat:ann"}}
 	}
 
@@ -204,6 +206,7 @@ func (d *shopDesk) beginUpload(c idCustomer, content string) (finish func() int)
 	form.WriteField("data", `{"text":"hello"}`)
 
 	rest, end := io.Pipe()
+	d.t.Cleanup(func() { end.Close() })
 	r, _ := http.NewRequestWithContext(d.t.Context(), http.MethodPost, "http://localhost/seats/support/mail?"+c.query(), io.MultiReader(&head, rest))
 	r.Header = http.Header{"Authorization": {"Bearer " + memoryToken}, "Idempotency-Key": {sharedID}, "Content-Type": {form.FormDataContentType()}}
 	transport := &http.Transport{DialContext: d.node.API.Listener.(*memoryListener).dial, DisableKeepAlives: true}

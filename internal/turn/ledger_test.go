@@ -70,17 +70,17 @@ func TestLedgerWithoutALeader(t *testing.T) {
 	})
 }
 
-// The ledger knows only ids (K1, K2), so whichever copy completes first stands for both.
+// The ledger cannot tell a mail from its repeat (K1, K2), so whichever copy completes first stands for both.
 func TestRepeatRunsInPlaceOfFailedMail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fleetOf(t)
 		var completed []string
 		sit(t, f, &agent{do: func(_ context.Context, req runner.Request, _ runner.Calls) (runner.Reply, error) {
-			data := string(req.Events[0].Data)
-			if data == `{"n":1}` {
+			name := req.Events[0].SenderName
+			if name != "again" {
 				return runner.Reply{}, errors.New("not now")
 			}
-			completed = append(completed, data)
+			completed = append(completed, name)
 
 			return runner.Reply{JSON: []byte(`{}`)}, nil
 		}})
@@ -88,7 +88,8 @@ func TestRepeatRunsInPlaceOfFailedMail(t *testing.T) {
 		send(t, f, "e1")
 		f.Advance(100 * time.Millisecond)
 
-		repeat := events.Mail{Handle: "dev", Mailbox: events.Inbox, ID: "e1", Type: events.TaskAssigned, Time: time.Now(), Data: []byte(`{"n":2}`)}
+		repeat := events.Mail{Handle: "dev", Mailbox: events.Inbox, ID: "e1", Type: events.TaskAssigned, Time: time.Now(), Data: []byte(`{"n":1}`)}
+		repeat.SenderName = "again"
 		if _, err := f.Op.Send(t.Context(), repeat); err != nil {
 			t.Fatal(err)
 		}

@@ -28,7 +28,8 @@ func TestMaskedMessages(t *testing.T) {
 		return events.TurnCompleted{
 			Handle: handle, EventID: id, EventIDs: []string{id}, WorkKey: "w", Epoch: 2, Owner: owner, Outcome: events.OutcomeFailed, Attempts: 2, Next: "n",
 			Reply: []byte(`"` + secret + `"`), Why: secret, Origins: map[string]events.MailOrigin{id: {Sender: secret}},
-			Kept: events.Kept{Unknown: events.Fields{"later": []byte(`"` + secret + `"`)}},
+			Digests: events.MailDigests{Owner: "0a", Data: secret},
+			Kept:    events.Kept{Unknown: events.Fields{"later": []byte(`"` + secret + `"`)}},
 			Detail: &events.TurnDetail{
 				Chains: []string{chain}, Conversation: secret, From: []string{secret}, Name: secret, Began: erasedAt,
 				Usage: events.Usage{MicroUSD: 9}, Retries: []events.Tried{{Count: 1, Why: secret}},
@@ -107,7 +108,8 @@ func TestMaskedMessages(t *testing.T) {
 
 	want := events.TurnCompleted{
 		Handle: "desk", EventID: "m", EventIDs: []string{"m"}, WorkKey: "w", Epoch: 2, Owner: owner, Outcome: events.OutcomeFailed, Attempts: 2, Next: "n", Erased: true,
-		Detail: &events.TurnDetail{Chains: []string{"c"}, Began: erasedAt, Usage: events.Usage{MicroUSD: 9}, Retries: []events.Tried{{Count: 1}}},
+		Digests: events.MailDigests{Owner: "0a"},
+		Detail:  &events.TurnDetail{Chains: []string{"c"}, Began: erasedAt, Usage: events.Usage{MicroUSD: 9}, Retries: []events.Tried{{Count: 1}}},
 	}
 	if got := erasure.Bare(turn("desk", "m", "c")); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)

@@ -3,7 +3,6 @@ package jobhost_test
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,16 +19,15 @@ import (
 	"github.com/seat-tenure/tenure/internal/history/erase/finder"
 )
 
-var erasureKey = finder.Key("a key")
-
 // erase requests a sender's erasure, which a node takes over, and returns what reports whether it is complete.
 func (r *rig) erase(sender string) (done func() bool) {
 	ctx, id := r.t.Context(), "era-"+events.Digest(sender)[:16]
-	if err := (fleetstate.Cell[finder.Key]{Broker: r.Conn, Name: "erasure-key"}).Swap(ctx, erasureKey, 0); !errors.Is(err, events.ErrConflict) {
-		r.must(nil, err)
+	key, err := (&fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: r.Conn, Name: finder.KeyName}}).Get(ctx)
+	if err != nil {
+		r.t.Fatal(err)
 	}
 	r.must(nil, r.Op.RecordErasure(ctx, id, events.ErasureRequested{
-		ID: id, Kind: events.EraseSender, Subject: erasureKey.Digest(events.EraseSender, sender), By: "ada", Reason: "asked",
+		ID: id, Kind: events.EraseSender, Subject: finder.Key(key).Digest(events.EraseSender, sender), By: "ada", Reason: "asked",
 	}, 0))
 	return func() (done bool) {
 		for e := range broker.FactsOf(r.Conn, events.StreamFleet).After(ctx, r.Subjects.Erasure(id), 0) {
