@@ -122,7 +122,9 @@ func (d adapted) Send(ctx context.Context, mail *events.Mail, files []adapter.Up
 	if err := d.writable(); err != nil {
 		return err
 	}
-	if *mail = intake.Own(who, *mail); len(files) > 0 {
+
+	*mail = intake.Own(who, *mail)
+	if len(files) > 0 {
 		if err := in.Check(ctx, who, *mail); err != nil {
 			return err
 		}

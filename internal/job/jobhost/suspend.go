@@ -134,7 +134,8 @@ func (a *attempt) record(j job.Record, e turn.TurnEnd) (_ job.Record, err error)
 	t, s := a.turn, a.save(e)
 	last := s.Events[len(s.Events)-1]
 	j.Handle, j.Created = t.Seat, utcNow()
-	j.Since, j.Mail = j.Created, []events.JobMail{{EventIDs: e.Completion.EventIDs, Attempts: t.Attempt, Digests: e.Completion.DigestsByID}}
+	j.Since = j.Created
+	j.Mail = []events.JobMail{{EventIDs: e.Completion.EventIDs, Attempts: t.Attempt, Digests: e.Completion.DigestsByID}}
 	j.Conversation, j.Sender, j.SenderName, j.Baggage = cmp.Or(t.Conversation(), j.ID()), last.Sender, last.SenderName, t.Baggage
 	j.Schedule = a.thread().Schedule
 	if t.Attempt > 1 {

@@ -44,7 +44,8 @@ func RefOf(who identity.Principal, mail events.Mail) Ref {
 	sent := ownerOf(mail)
 	if mail.Data != nil {
 		stored, _ := links.Strip(mail.Data)
-		sent.Content, sent.Exact = mailid.ContentOf(stored, mail.Attachments), true
+		sent.Content = mailid.ContentOf(stored, mail.Attachments)
+		sent.Exact = true
 	}
 
 	return Ref{Handle: mail.Handle, ID: mail.ID, sent: &sent, later: mail.Data == nil}

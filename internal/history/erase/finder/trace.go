@@ -217,7 +217,9 @@ func (t *Trace) group(data []byte) error {
 	if t.Place == streams.Attachments {
 		t.linkMail(g.ID)
 		if sender, conversation, named := events.ParseFilesOf(g.Scope); named { // the id may be another's
-			t.Senders, t.Conversation, t.Scope = present(sender), conversation, ""
+			t.Senders = present(sender)
+			t.Conversation = conversation
+			t.Scope = ""
 		}
 	} else if id, alone := strings.CutPrefix(g.ID, "mail:"); alone {
 		t.linkMail(id)
