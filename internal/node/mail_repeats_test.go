@@ -143,7 +143,7 @@ func (d *shopDesk) completeWithoutDigests(id, why string) {
 	}
 	if why == "" {
 		c.Outcome = events.OutcomeDone
-		c.Reply = []byte(`"`+annsMark+`"`)
+		c.Reply = []byte(`"` + annsMark + `"`)
 		c.Origins = map[string]events.MailOrigin{id: {Sender: "chat:ann"}}
 	}
 
