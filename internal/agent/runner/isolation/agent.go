@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/internal/agent/runner/session"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // An Agent is a program that may be one whose login and state folder are known, such as Claude Code.
@@ -33,6 +34,21 @@ func (s Seat) Agent(command, own []string, home string) Agent {
 	a.Usual = a.Layout.AwayFromHome(a.Usual)
 
 	return a
+}
+
+// Lend returns the loan of a confined agent's login to its state folder, and the variables to add. Like Confine, it passes
+// over a login that is hidden, or to which a program may have put the link.
+func (s Seat) Lend(a Agent, state string, user *subprocess.User) (session.Loan, []string) {
+	changeable := append(roleDirs(s.node.Company()), resolved(s.node.Config.DataDir))
+
+	return a.Layout.Lend(state, a.Usual, user, func(path string) string {
+		target, links := subprocess.Resolve(path)
+		if slices.ContainsFunc(links, func(link string) bool { return inAny(link, changeable) }) || inAny(target, absolute(s.node.Config.Confine.Hide)) {
+			return ""
+		}
+
+		return target
+	})
 }
 
 // noSandbox are the arguments with which Codex does without its own sandbox.

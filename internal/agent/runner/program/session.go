@@ -101,6 +101,32 @@ func recap(episodes []events.EpisodeRecorded) string {
 // program gets its folders. Else s is nil. A known agent always gets a state folder that is not its usual one, where it
 // would keep each chat for other turns to find, and beyond an erasure.
 func (e Exec) settledInSession(ctx context.Context, req runner.Request, layout session.Layout, agent []string) (_ Exec, s *session.Session, release func(), err error) {
+	e, s, free, err := e.withState(ctx, req, layout, agent)
+	if err != nil || !e.isolated || e.agent.Layout.Var == "" {
+		return e, s, free, err
+	}
+
+	state := session.ScratchState(e.home.Tmp)
+	if s != nil && layout.Var != "" {
+		state = s.State()
+	}
+	loan, vars := e.Isolation.Lend(e.agent, state, e.env.User)
+	stop, err := loan.Watch()
+	if err != nil {
+		return e, nil, free, &StartError{e.String(), fmt.Errorf("lend it the login: %w", err)}
+	}
+	e.env.Vars = slices.Concat(e.env.Vars, vars)
+
+	return e, s, func() {
+		if err := stop(); err != nil {
+			e.wrote(req)("a renewed login may be lost; if so, log in again: "+err.Error(), false)
+		}
+		free()
+	}, nil
+}
+
+// withState is settledInSession without the loan of the login.
+func (e Exec) withState(ctx context.Context, req runner.Request, layout session.Layout, agent []string) (_ Exec, s *session.Session, release func(), err error) {
 	dir := e.Dir
 	if e, release, err = e.settled(ctx, req, agent); err != nil {
 		return e, nil, release, err

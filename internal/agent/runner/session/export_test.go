@@ -14,3 +14,6 @@ func Unpack(root *os.Root, layer io.Reader) error {
 func Ignores(gitignore, name string, isDir bool) bool {
 	return ignoreRules(nil).with(workDir, gitignore).ignores(workDir+"/"+name, isDir)
 }
+
+// Renewed returns a login with the newer tokens of another.
+func Renewed(login, other []byte) (_ []byte, changed bool) { return renewed(login, other, tokensDepth) }

@@ -29,6 +29,7 @@ type Layout struct {
 	// Mounts says that its own sandbox needs bubblewrap.
 	Mounts bool
 	// Login is a variable that gets the value that Var had, so that the agent renews its login in the usual place.
+	// An isolated agent cannot do that, and gets a Loan.
 	Login string
 	Env   []string
 	Local bool // the session does not work on another machine
@@ -98,8 +99,11 @@ func (l Layout) Scratch(dir string, env []string, user *subprocess.User) ([]stri
 	if err := t.mkdir(stateDir); err != nil {
 		return nil, err
 	}
-	return l.vars(filepath.Join(dir, stateDir), env), t.resetState(l.links(env))
+	return l.vars(ScratchState(dir), env), t.resetState(l.links(env))
 }
+
+// ScratchState returns the state folder that Scratch makes in dir.
+func ScratchState(dir string) string { return filepath.Join(dir, stateDir) }
 
 // Inherited returns the agent's own variables among those of an environment.
 func (l Layout) Inherited(env []string) []string {
@@ -153,8 +157,12 @@ func (l Layout) links(env []string) map[string]string {
 		if set != "" {
 			from = name
 		}
-		if filepath.IsAbs(usual) {
-			links[name] = filepath.Join(usual, from)
+		dir := usual
+		if l.Login != "" && slices.Contains(l.Renews, name) {
+			dir = cmp.Or(lookup(env, l.Login), usual)
+		}
+		if filepath.IsAbs(dir) {
+			links[name] = filepath.Join(dir, from)
 		}
 	}
 	return links
