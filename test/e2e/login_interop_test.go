@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/ecdsa"
 	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -47,12 +48,12 @@ func loginServer(t *testing.T) (url, certificate string) {
 		fmt.Fprintf(w, `{"access_token":%[1]q,"id_token":%[1]q,"refresh_token":"second","expires_in":28800,"scope":"user:inference"}`, madeUpToken(time.Now().Add(240*time.Hour)))
 	}
 
-	key, _ := ecdsa.GenerateKey(elliptic.P256(), nil) // fails for no known curve
+	key, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader) // fails for no known curve
 	cert := &x509.Certificate{
 		Subject: pkix.Name{CommonName: "made up"}, DNSNames: []string{"platform.claude.com"},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
 	}
-	der, err := x509.CreateCertificate(nil, cert, cert, key.Public(), key)
+	der, err := x509.CreateCertificate(rand.Reader, cert, cert, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
 	}
