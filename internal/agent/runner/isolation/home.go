@@ -74,6 +74,9 @@ var toolchainVariables = []struct{ name, dir, proof string }{
 // their programs load.
 func (a account) toolchains(changeable []string) []string {
 	paths := a.expand(toolchains)
+	for _, home := range a.homes { // a node with a HOME of its own may still find its interpreters in the listed one
+		paths = append(paths, account{home: home}.expand(toolchains)...)
+	}
 	for _, name := range subprocess.CertificateVariables {
 		paths = append(paths, absolute([]string{os.Getenv(name)})...)
 	}
