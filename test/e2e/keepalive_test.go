@@ -67,8 +67,19 @@ func TestKeptProgramOnANode(t *testing.T) {
 		node.must(nil, "seat", "stop", "clerk")
 	})
 	node.must(nil, "seat", "resume", "clerk", "--reason", "test")
-	ends("another scope", 0, func() { send("--from", "chat:bob"); awaitPids(t, pids) })
-	ends("its role", time.Minute, func() { node.must(nil, "company", "apply", company("Chief"), "--reason", "test") })
+	var ofBob []int
+	ends("its role", time.Minute, func() {
+		if ada, bob, again := send(), send("--from", "chat:bob"), send(); ada == bob || ada != again {
+			t.Errorf("process %s answered ada, %s bob, and %s ada again", ada, bob, again)
+		}
+		ofBob = awaitPids(t, pids)
+		node.must(nil, "company", "apply", company("Chief"), "--reason", "test")
+	})
+	for _, fd := range ofBob {
+		if !fleettest.Ended(t, fd, time.Minute) {
+			t.Error("another scope's process outlived its role")
+		}
+	}
 	ends("a job", time.Minute, func() { node.must(nil, "send", "clerk", "--from", "chat:ada", "--id", "job") })
 	ends("its node", time.Minute, func() { node.Kill() })
 }
