@@ -200,7 +200,7 @@ func (o *Operator) here(ctx context.Context, name string, do work, by operation.
 		return done, err
 	}
 	args := []any{"command", name, "actor", by.Actor}
-	if a.Job == nil || !a.Job.Verb.KeepsReason() { // else the job has it, where an erasure reaches it
+	if name != cmdDrop && (a.Job == nil || !a.Job.Verb.KeepsReason()) { // else the mail or the job has it, where an erasure reaches it
 		args = append(args, "reason", by.Reason)
 	}
 	if a.Handle != "" {
