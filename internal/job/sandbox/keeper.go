@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
+	"github.com/seat-tenure/tenure/internal/agent/runner/session"
 	"github.com/seat-tenure/tenure/internal/lib/durable"
 	"github.com/seat-tenure/tenure/internal/lib/platform"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
@@ -56,6 +57,7 @@ type launchPlan struct {
 	Home     subprocess.Home
 	User     *subprocess.User
 	Confined *subprocess.Confinement
+	Login    session.Loan
 	Model    *modelproxy.Config
 	Checkout *checkoutPlan
 	Cache    string   // to keep while the command runs; "" for none
@@ -83,6 +85,7 @@ type keeper struct {
 	model          *modelproxy.Proxy // nil without a model provider
 	steps          *stepLog          // likewise
 	releaseCache   func()            // nil without a cache
+	endLoan        func() error
 	end            context.CancelCauseFunc
 	done           chan struct{} // closed when the status is stored
 
@@ -104,7 +107,9 @@ func keep(ctx context.Context, dir string) int {
 		return 1
 	}
 	_ = json.NewEncoder(os.Stdout).Encode("") // the job goes on if the node has died
-	status := k.counted(k.sanitize(k.collect(dir, k.wait(ctx, command))))
+	ended := k.wait(ctx, command)
+	_ = k.endLoan() // the job's result does not depend on it
+	status := k.counted(k.sanitize(k.collect(dir, ended)))
 	if k.releaseCache != nil { // before the node learns of the end
 		k.releaseCache()
 	}
@@ -130,6 +135,9 @@ func (k *keeper) start(ctx context.Context, dir string) (*subprocess.Child, erro
 		if k.releaseCache, err = useCache(k.Cache); err != nil {
 			return nil, err
 		}
+	}
+	if k.endLoan, err = k.Login.Watch(); err != nil {
+		return nil, fmt.Errorf("lend it the login: %w", err)
 	}
 
 	spec := k.Ref.Spec

@@ -10,11 +10,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
+	"github.com/seat-tenure/tenure/internal/agent/runner/session"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
 	"github.com/seat-tenure/tenure/internal/lib/platform"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
@@ -126,7 +128,9 @@ func (p *launchPlan) confine(seat isolation.Seat) error {
 		}
 		program = agent.Program(spec.Command)
 		borrowed = append(borrowed, agent.Vars...)
-		p.Env = append(p.Env, vars...)
+		var lent []string
+		p.Login, lent = seat.Lend(agent, session.ScratchState(p.Home.Home), nil)
+		p.Env = slices.Concat(p.Env, vars, lent)
 	}
 	p.Env = append(borrowed, p.Env...)
 

@@ -69,3 +69,27 @@ func TestStrictCheckoutWithGitInTheHomeFolder(t *testing.T) {
 		t.Errorf("got %+v", s)
 	}
 }
+
+func TestASandboxsAgentRenewsTheUsersLogin(t *testing.T) {
+	if err := subprocess.CanConfine(nil); err != nil {
+		t.Skip(err)
+	}
+
+	const renewed = `{"tokens":{"expiresAt":2}}`
+	home := isolationtest.Dir(t)
+	isolationtest.Write(t, home, map[string]string{
+		".claude/.credentials.json": `{"tokens":{"expiresAt":1}}`,
+		"bin/claude":                "#!/bin/sh\ncd \"$CLAUDE_SECURESTORAGE_CONFIG_DIR\" && echo '" + renewed + "' >next && mv next .credentials.json",
+	})
+	t.Setenv("HOME", home)
+	n := startNode(t, home+"/data", true)
+	ref := shell("")
+	ref.Seat = "other"
+	ref.Spec.Command = []string{home + "/bin/claude"}
+	start(t, n, ref, sandbox.Input{})
+
+	s := pollUntil(t, n, ref, ended)
+	if login, err := os.ReadFile(home + "/.claude/.credentials.json"); err != nil || string(login) != renewed {
+		t.Errorf("the login is %s (%v), after %+v", login, err, s)
+	}
+}

@@ -36,19 +36,22 @@ func (s Seat) Agent(command, own []string, home string) Agent {
 	return a
 }
 
-// Lend returns the loan of a confined agent's login to its state folder, and the variables to add. Like Confine, it passes
-// over a login that is hidden, or to which a program may have put the link.
+// Lend returns the loan of a confined agent's login to its state folder, and the variables to add.
 func (s Seat) Lend(a Agent, state string, user *subprocess.User) (session.Loan, []string) {
-	changeable := append(roleDirs(s.node.Company()), resolved(s.node.Config.DataDir))
+	changeable := s.node.changeable(roleDirs(s.node.Company()))
 
-	return a.Layout.Lend(state, a.Usual, user, func(path string) string {
-		target, links := subprocess.Resolve(path)
-		if slices.ContainsFunc(links, func(link string) bool { return inAny(link, changeable) }) || inAny(target, absolute(s.node.Config.Confine.Hide)) {
-			return ""
-		}
+	return a.Layout.Lend(state, a.Usual, user, func(path string) string { return s.node.lendable(path, changeable) })
+}
 
-		return target
-	})
+// lendable returns the path of a login or a setting without links. It returns "" for one that is missing or hidden, or to
+// which a program may have put the link.
+func (n Node) lendable(path string, changeable []string) string {
+	target := resolved(path)
+	if linkedIn(path, changeable) || inAny(target, resolvedAll(absolute(n.Config.Confine.Hide))) {
+		return ""
+	}
+
+	return target
 }
 
 // noSandbox are the arguments with which Codex does without its own sandbox.

@@ -108,8 +108,7 @@ func (s Seat) Confine(p Program) *subprocess.Confinement {
 	n := s.node
 	here := thisUser()
 	dirs := roleDirs(n.Company())
-	// A program could put a link in a folder that it can change, and so choose what the next one is shown.
-	changeable := slices.Concat(dirs, resolvedAll([]string{n.SeatsDir}))
+	changeable := n.changeable(dirs)
 	named := append(namedByCommand(p.Command, p.InWorkdir, changeable), namedByCommand(p.Also, false, changeable)...)
 	shown := slices.Concat(named, here.toolchains(changeable), here.expand(p.Read), absolute(n.Config.Confine.Show))
 	slices.Sort(shown)
@@ -133,7 +132,7 @@ func (s Seat) Confine(p Program) *subprocess.Confinement {
 	c.Private = append(c.Private, othersDirs(dirs, c)...)
 
 	for _, path := range slices.Concat(p.Logins, p.Settings) {
-		if linkedIn(path, changeable) || inAny(resolved(path), resolvedAll(absolute(n.Config.Confine.Hide))) {
+		if n.lendable(path, changeable) == "" {
 			continue
 		}
 		c.Own = append(c.Own, path)
@@ -143,6 +142,11 @@ func (s Seat) Confine(p Program) *subprocess.Confinement {
 	}
 
 	return c
+}
+
+// changeable returns the folders in which a program could put a link, and so choose what the next one is shown.
+func (n Node) changeable(roleDirs []string) []string {
+	return slices.Concat(roleDirs, resolvedAll([]string{n.SeatsDir}))
 }
 
 // hiddenBeside is Hidden for a user with these home folders. Where the data directory is one of them, as with the Debian

@@ -23,7 +23,7 @@ import (
 
 // isolated returns what decides for a role without keys for isolation.
 func isolated(cfg nodeconfig.Config) isolation.Seat {
-	return isolation.Node{Config: cfg, Company: func() company.Company { return company.Company{} }}.Role(company.Role{Handle: "writer"})
+	return isolation.Node{Config: cfg, SeatsDir: cfg.DataDir + "/seats", Company: func() company.Company { return company.Company{} }}.Role(company.Role{Handle: "writer"})
 }
 
 // scopedByMail gives each turn the scope that the id of its mail names.
