@@ -57,7 +57,7 @@ func (cl *Client) explain(ctx context.Context, err error) error {
 		return &absentError{fmt.Sprintf("the node at %s cannot be reached just now (%v); check the network and that machine", addr, dial.Err)}
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE),
 		errors.Is(err, net.ErrClosed), errors.Is(err, io.ErrClosedPipe): // net/http closes the connection when a write fails
-		return &LostError{fmt.Sprintf("the node at %s broke off before its answer was complete; try again, or check --addr", addr)}
+		return &LostError{fmt.Sprintf("the node at %s broke off before its answer was complete; try again, or check --addr (a node with TLS needs https://)", addr)}
 	}
 	return fmt.Errorf("asking the node at %s: %w", addr, err)
 }

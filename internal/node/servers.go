@@ -153,6 +153,7 @@ func (a agents) placeServer(role company.Role, s company.ToolServer, user *subpr
 	if isolated {
 		spec.Env = append(isolation.ServerVariables(), spec.Env...)
 		spec.Own = place.Own
+		seat.LinkShown(place.Home.Home, nil)
 		program := isolation.Program{Command: spec.Command, Own: place.Own}
 		spec.Confine = func() *subprocess.Confinement { return seat.Confine(program) }
 	}

@@ -47,7 +47,7 @@ func (s Vault) Get(ctx context.Context, name string) (string, error) {
 	case len(s.Command) > 0:
 		value, err = s.run(ctx, name)
 	default:
-		err = errors.New("this node has no secrets; write secrets.dir or secrets.command into its node file")
+		err = errors.New("this node has no secrets; write secrets.dir or secrets.command into its node file (tenure dev: --secrets-dir)")
 	}
 	cut := len(value) > maxRead
 	value = bytes.TrimRight(bytes.TrimPrefix(value, []byte("\ufeff")), "\r\n")

@@ -134,6 +134,7 @@ func (p *launchPlan) confine(seat isolation.Seat) error {
 	}
 	p.Env = append(borrowed, p.Env...)
 
+	seat.LinkShown(p.Home.Home, spec.Read)
 	program.Own = p.Home.All()
 	program.Read = spec.Read
 	program.Published = spec.Repository != nil || spec.Strict

@@ -151,3 +151,29 @@ func withImports(path string, changeable []string) []string {
 
 	return slices.DeleteFunc(paths, func(path string) bool { return !exists(path) })
 }
+
+// LinkShown puts into a program's HOME a link to each path of confine.show and read that lies in the user's home folder,
+// so that ~/.config/bot means to the program what it means to the user. What is there already stays.
+func (s Seat) LinkShown(home string, read []string) {
+	if s.node == nil || s.hasUser { // the folders on the way would be the node's, not that user's
+		return
+	}
+
+	here := thisUser()
+	paths := append(absolute(s.node.Config.Confine.Show), here.expand(read)...)
+	if len(paths) == 0 {
+		return
+	}
+
+	root, err := os.OpenRoot(home) // earlier programs may have put links there
+	if err != nil {
+		return // the program will say what it misses
+	}
+	defer func() { _ = root.Close() }()
+
+	for _, path := range paths {
+		if name, err := filepath.Rel(here.home, path); err == nil && filepath.IsLocal(name) && root.MkdirAll(filepath.Dir(name), 0o700) == nil {
+			_ = root.Symlink(path, name)
+		}
+	}
+}

@@ -73,6 +73,7 @@ func (e Exec) withFolders(scoped bool, agent []string) (_ Exec, err error) {
 	var borrowed []string
 	if e.isolated {
 		borrowed = e.Isolation.Variables()
+		e.Isolation.LinkShown(e.home.Home, nil)
 	}
 	e.env.Vars = slices.Concat(borrowed, e.agent.Vars, e.home.Env(), e.env.Vars)
 

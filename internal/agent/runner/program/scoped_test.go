@@ -145,6 +145,20 @@ func TestAFailureOnAHiddenPathLeadsToItsKey(t *testing.T) {
 	}
 }
 
+func TestWhatIsShownOfTheHomeFolderIsInTheProgramsToo(t *testing.T) {
+	home := isolationtest.Dir(t)
+	isolationtest.Write(t, home, map[string]string{".config/bot/key": "shown", ".config/other": "hidden"})
+	t.Setenv("HOME", home)
+	e, data := isolatedShell(t, `echo changed >~/.config/bot/key; echo "{\"type\":\"done\",\"reply\":\"$(cat ~/.config/bot/key ~/.config/other)\"}"`)
+	e.Isolation = isolated(nodeconfig.Config{DataDir: data, Confine: nodeconfig.ConfineSection{Show: []string{home + "/.config/bot"}}})
+
+	for _, scope := range []string{"", "", "sender:ann"} {
+		if got := replyIn(t, e, scope); got != "shown" {
+			t.Errorf("in the scope %q: got %q", scope, got)
+		}
+	}
+}
+
 func TestAKnownAgentGetsItsLoginButNoTranscripts(t *testing.T) {
 	home := isolationtest.Dir(t)
 	isolationtest.Write(t, home, map[string]string{

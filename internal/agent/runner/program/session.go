@@ -164,6 +164,7 @@ func (e Exec) withState(ctx context.Context, req runner.Request, layout session.
 	home := e.home.Home
 	if req.Scope != "" && home != "" { // an agent that is not known keeps its session there
 		home = s.Home()
+		e.Isolation.LinkShown(home, nil)
 		e.env.Vars[slices.Index(e.env.Vars, "HOME="+e.home.Home)] = "HOME=" + home
 	}
 	e.own = []string{e.home.Tmp, home, s.State(), s.Dir()}
