@@ -181,6 +181,10 @@ func (c *cli) mail(cmd *cobra.Command, handle string, f sendFlags) (map[string]a
 		return nil, exitcode.Usagef("--follow: add --wait")
 	case cmd.Flags().Changed("id") && f.id == "":
 		return nil, exitcode.Usagef("--id: an event id is not empty; leave the flag out for a new one")
+	case cmd.Flags().Changed("conversation") && f.conversation == "":
+		return nil, exitcode.Usagef("--conversation is empty, so several customers would share one memory; name one, or leave the flag out")
+	case cmd.Flags().Changed("from") && f.from == "":
+		return nil, exitcode.Usagef("--from is empty, so several customers would share one memory; name the writer, or leave the flag out")
 	case f.from == "" && f.fromName != "":
 		return nil, exitcode.Usagef("--from-name: add --from, which says who that is")
 	}
