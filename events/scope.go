@@ -46,12 +46,13 @@ func (m ScopeMode) Of(mail Mail, isRole func(handle string) bool) string {
 	return m.Scope(mail.Sender, mail.Conversation, mail.ID)
 }
 
-// ofCompany reports whether mail that carries no scope is the company's own.
+// ofCompany reports whether mail that carries no scope is the company's own. Its source does not tell: a program that
+// writes for customers may be named like a role.
 func (m Mail) ofCompany(isRole func(handle string) bool) bool {
 	switch {
 	case m.Sender != "":
 		return isRole(m.Sender)
-	case m.Baggage.Hops > 0, m.Type == PersonReplied, isRole(m.Source): // a customer's work would have passed her scope on
+	case m.Baggage.Hops > 0, m.Type == PersonReplied: // a customer's work would have passed her scope on
 		return true
 	case strings.HasPrefix(m.ID, HookMailPrefix): // each delivery may be about another customer
 		return false
@@ -72,8 +73,15 @@ func (m ScopeMode) Scope(sender, conversation, id string) string {
 	return MixedScope
 }
 
+const mailScopePrefix = "mail:"
+
 // MailScope returns a scope for the work on one mail alone.
-func MailScope(id string) string { return "mail:" + id }
+func MailScope(id string) string { return mailScopePrefix + id }
+
+// Lasting reports whether the turns on other mail can have the scope too.
+func Lasting(scope string) bool {
+	return scope != MixedScope && !strings.HasPrefix(scope, mailScopePrefix)
+}
 
 // Distinct reports whether a key can tell one customer from another. A blank one cannot. Nor can one with U+FFFD, which
 // decoders put in place of any bytes that they cannot read.

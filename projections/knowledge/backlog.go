@@ -22,14 +22,15 @@ type Reflection struct {
 	More  bool      // other turns are waiting
 }
 
-// NextReflection selects the oldest turn that is waiting and later ones of the same scope, limit in all.
+// NextReflection selects the oldest turn that is waiting and later ones of the same scope, limit in all. It passes
+// over turns whose notes no later mail could read.
 func (s *Seat) NextReflection(mode events.ScopeMode, done Reflected, limit int) Reflection {
 	var waiting []Row
 	for _, r := range s.rows {
 		if r.Seq <= done.UpTo || !r.isTurn() {
 			continue
 		}
-		if scope := s.ScopeOf(mode, r); r.Seq > done.ahead[scope] && scope != events.MixedScope {
+		if scope := s.ScopeOf(mode, r); r.Seq > done.ahead[scope] && events.Lasting(scope) {
 			waiting = append(waiting, r)
 		}
 	}

@@ -121,12 +121,17 @@ type dueJob struct {
 func (d *dueJob) ID() string { return d.j.ID() }
 
 func (d *dueJob) Trigger() (events.Mail, bool) {
-	j := d.j
-	if d.Worker.Scope != nil { // the work may have begun in a memory that was not divided yet
-		j.Baggage.Scope = d.Worker.Scope(job.Cause(j))
+	return ResultMail(d.withScope(d.j)), !job.LaunchDue(d.j)
+}
+
+// withScope returns j with the scope in which it resumes. Its work may have begun in a memory that was not divided yet.
+func (s *seat) withScope(j job.Record) job.Record {
+	if j.Baggage.Scope == "" && s.Worker.Scope != nil {
+		isRole := func(handle string) bool { _, known := s.Company().Role(handle); return known }
+		j.Baggage.Scope = s.Worker.Scope(job.Cause(j, isRole))
 	}
 
-	return ResultMail(j), !job.LaunchDue(j)
+	return j
 }
 
 // ResultMail returns the mail, without its data, with which the agent of a decided job resumes.

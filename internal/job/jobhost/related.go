@@ -38,12 +38,22 @@ func (a *attempt) thread() job.Thread {
 	return job.NewThread(t.Baggage.Scope, t.Conversation(), schedule)
 }
 
+// seen returns j with the scope to compare with the turn's. A job without one stays in sight of the shared memory, because
+// the answers to its work's questions arrive there.
+func (a *attempt) seen(j job.Record) job.Record {
+	if a.turn.Baggage.Scope == "" {
+		return j
+	}
+
+	return a.withScope(j)
+}
+
 // related returns the other jobs of the turn's thread, oldest first.
 func (a *attempt) related() (found []*job.Record) {
 	c, thread := a.Company(), a.thread()
 	for _, j := range a.jobs() {
 		other := !job.TraitsOf(j.Kind).Hidden && j.Taking == nil && (a.due == nil || j.Key != a.due.j.Key)
-		if other && thread.Shares(job.ThreadOf(*j)) && mayReach(c, *j, a.turn.Baggage) {
+		if other && thread.Shares(job.ThreadOf(a.seen(*j))) && mayReach(c, *j, a.turn.Baggage) {
 			found = append(found, j)
 		}
 	}

@@ -102,7 +102,7 @@ func (a *attempt) brief(ctx context.Context, c company.Company, role company.Rol
 
 // mayContinue reports whether the turn gets the context that was kept for its mail. A sender chooses the mail's id.
 func (a *attempt) mayContinue(c company.Company) bool {
-	return a.continues != nil && a.continues.Baggage.Scope == a.turn.Baggage.Scope && mayShare(c, *a.continues, a.turn.Baggage)
+	return a.continues != nil && a.seen(*a.continues).Baggage.Scope == a.turn.Baggage.Scope && mayShare(c, *a.continues, a.turn.Baggage)
 }
 
 // restore gives the turn the context that j keeps.
@@ -115,11 +115,16 @@ func (a *attempt) restore(ctx context.Context, j job.Record) error {
 	if err == nil {
 		err = json.Unmarshal(data, &s)
 	}
-	if err == nil {
-		s.Messages = s.Conversation
-		a.turn.Resume = &s.Resume
+	if err != nil {
+		return err
 	}
-	return err
+
+	if j.Baggage.Scope == a.turn.Baggage.Scope { // messages from the shared memory may quote other customers
+		s.Messages = s.Conversation
+	}
+	a.turn.Resume = &s.Resume
+
+	return nil
 }
 
 // resume claims the job for this attempt, settles its approved call, and tells the turn the outcome.

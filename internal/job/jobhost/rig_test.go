@@ -232,7 +232,7 @@ func (n *rigNode) Run(ctx context.Context, req runner.Request, calls runner.Call
 		return runner.Reply{JSON: asJSON(err.Error())}, nil
 	}
 
-	return runner.Reply{JSON: asJSON(plan[1:])}, nil
+	return runner.Reply{JSON: asJSON(plan[1:]), Messages: json.RawMessage(`[{"role":"user"}]`)}, nil
 }
 
 func makeCall(ctx context.Context, calls runner.Calls, call string) error {
