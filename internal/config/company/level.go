@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
@@ -15,6 +16,7 @@ func CheckLevel(doc []byte, fleet int) error {
 	_, err := parse(strictyaml.ParseApplied, "", doc, func(root strictyaml.Place) {
 		check.walk(root, "", level.Base)
 		check.findMissingConfine(root)
+		check.findUndividedWeb(root)
 	})
 	if err != nil {
 		return nil
@@ -72,6 +74,20 @@ func (c *levelCheck) findMissingConfine(root strictyaml.Place) {
 			c.add(read[0], level.Seven, "; until then, it works with confine: strict on the role")
 		case len(network) > 0 && len(confine) == 0:
 			c.add(network[0], level.Seven, "; until then, it works with confine: bwrap on the role")
+		}
+	}
+}
+
+// findUndividedWeb finds the web chats that nodes below level 7 refuse, because their role has a shared memory.
+func (c *levelCheck) findUndividedWeb(root strictyaml.Place) {
+	if c.fleet >= level.Seven {
+		return
+	}
+
+	for _, role := range placesAt(root, "roles", "*") {
+		web, scope := placesAt(role, "web"), placesAt(role, "memory", "scope")
+		if len(web) > 0 && (len(scope) == 0 || isWord(scope[0], string(events.ScopeSeat))) {
+			c.add(web[0], level.Seven, "; until then, it works with memory: {scope: sender} on the role")
 		}
 	}
 }

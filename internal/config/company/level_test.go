@@ -73,12 +73,14 @@ roles:
 	}
 }
 
-// A node of level 6 refuses a revision that has network without confine, or sandbox.read without confine: strict.
-func TestKeysWithoutConfineNeedLevelSeven(t *testing.T) {
+// A node of level 6 refuses a revision that has network without confine, sandbox.read without confine: strict, or web
+// beside a shared memory.
+func TestKeysWithoutTheirCompanionsNeedLevelSeven(t *testing.T) {
 	const (
 		program = "runner: {exec: [a]}, "
 		reader  = "sandbox: {command: [a], read: [/a]}, "
 		coder   = "runner: {sandbox: {}}, " + reader
+		chat    = program + "budget: {turns: {day: 9}}, web: {}, "
 	)
 	for keys, want := range map[string]string{
 		program + "network: none":                     "roles[0].network (line 2; until then, it works with confine: bwrap on the role)",
@@ -87,6 +89,12 @@ func TestKeysWithoutConfineNeedLevelSeven(t *testing.T) {
 		coder + "network: none":                       "roles[0].sandbox.read (line 2; until then, it works with confine: strict on the role), and",
 		coder + "confine: bwrap":                      "with confine: strict on the role",
 		program + reader + "confine: bwrap":           "roles[0].sandbox.read (line 2), and",
+		chat + "title: a":                             "roles[0].web (line 2; until then, it works with memory: {scope: sender} on the role)",
+		chat + "memory: {}":                           "roles[0].web (line 2; until",
+		chat + "memory: {scope: Seat}":                "roles[0].web (line 2; until",
+		chat + "memory: {scope: sender}":              "",
+		chat + "<<: {memory: {scope: conversation}}":  "",
+		program + "memory: {scope: seat}":             "",
 		program + "title: a":                          "",
 		program + "confine: bwrap, network: none":     "",
 		program + "<<: {confine: bwrap}, network: []": "",
