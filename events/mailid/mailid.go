@@ -50,7 +50,7 @@ func exact(m events.Mail) bool {
 
 // MayClash reports whether the sender of m has made up its id, so that two senders may well use the same. The other ids
 // are a platform's or a node's.
-func MayClash(m events.Mail) bool { return exact(m) || strings.HasPrefix(m.ID, "hook:") }
+func MayClash(m events.Mail) bool { return exact(m) || strings.HasPrefix(m.ID, events.HookMailPrefix) }
 
 // Chosen reports whether somebody may have chosen the id of m. What a turn sends has an id that follows from its work, and
 // is a repeat even if a later attempt names another conversation.

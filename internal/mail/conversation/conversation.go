@@ -105,7 +105,7 @@ func channelOf(id ID, mailID, mailType, sender string) string {
 		return "repository"
 	case found && outcome.WithStranger(scheme) && scheme != "repository":
 		return scheme
-	case strings.HasPrefix(mailID, "hook:"):
+	case strings.HasPrefix(mailID, events.HookMailPrefix):
 		return "webhook"
 	case events.ScheduleOf(mailID) != "":
 		return "schedule"

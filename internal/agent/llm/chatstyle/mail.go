@@ -87,7 +87,7 @@ func origin(m mail, data json.RawMessage) (what string, content json.RawMessage)
 		f := fieldsOf(data)
 		by, _ := f.take("by")
 		return "Not the customer's words: " + cmp.Or(name(by), "a person") + " of your company replied to the customer:", encode(f, data)
-	case m.Actor == "" && strings.HasPrefix(m.ID, "hook:"):
+	case m.Actor == "" && strings.HasPrefix(m.ID, events.HookMailPrefix):
 		return webhook(m, fieldsOf(data), data)
 	case m.Sender == "" && schedule != "": // an operator can run it too
 		return "Your schedule " + quote(schedule) + " is due:", data
@@ -104,7 +104,7 @@ func origin(m mail, data json.RawMessage) (what string, content json.RawMessage)
 }
 
 func webhook(m mail, f fields, data json.RawMessage) (what string, content json.RawMessage) {
-	hook, _, _ := strings.Cut(strings.TrimPrefix(m.ID, "hook:"), ":")
+	hook, _, _ := strings.Cut(strings.TrimPrefix(m.ID, events.HookMailPrefix), ":")
 	what = "The webhook " + quote(hook) + " has received"
 	if event, ok := f.take("event"); ok {
 		what += " the event " + quote(event)
