@@ -41,7 +41,7 @@ func ThreadOf(j Record) Thread {
 // Cause returns what j tells of the mail that began its work: enough to find the memory scope of that mail.
 func Cause(j Record, isRole func(handle string) bool) events.Mail {
 	m := events.Mail{Handle: j.Handle, ID: FinishedID(j.ID()), Sender: j.Sender, Conversation: j.Conversation, Baggage: j.Baggage}
-	ownWords := strings.Contains(j.Sender, ":") || j.Baggage.Hops == 0 && isRole(j.Sender)
+	ownWords := strings.Contains(j.Sender, ":") || (j.Baggage.Hops == 0 && isRole(j.Sender))
 	if !ownWords { // it may be a colleague or a program that writes for many customers
 		m.Sender, m.Source = "", j.Sender
 	}

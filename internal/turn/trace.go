@@ -37,7 +37,7 @@ func (w *Worker) Trace(tracer tracing.Tracer, agent func(handle string) (provide
 func (w *Worker) describe(t *Turn) tracing.Attempt {
 	a := tracing.Attempt{Seat: t.Seat, AgentID: t.AgentID, WorkKey: t.WorkKey, Epoch: t.Epoch, Number: t.Attempt, Parent: t.Baggage.TraceParent}
 	for i, e := range t.Events {
-		webhook := e.Type == events.ExternalNotification && (strings.HasPrefix(e.ID, events.HookMailPrefix) || w.FromChannel != nil && w.FromChannel(e.ID))
+		webhook := e.Type == events.ExternalNotification && (strings.HasPrefix(e.ID, events.HookMailPrefix) || (w.FromChannel != nil && w.FromChannel(e.ID)))
 		if i == 0 && webhook {
 			a.Parent = ""
 		}

@@ -1,6 +1,7 @@
 package jobhost_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
@@ -53,6 +54,28 @@ func TestMessagesFromTheSharedMemoryReachNoCustomersTurn(t *testing.T) {
 			r.completion(job.FinishedID(id))
 			if resume := r.lastTurn().Resume; len(resume.Events) != 1 || (len(resume.Messages) > 0) != c.kept {
 				r.t.Errorf("%s resumed with %+v; want the mail, and messages: %v", c.sender, resume, c.kept)
+			}
+		})
+	}
+}
+
+func TestAnAnswerContinuesWorkThatBeganInTheSharedMemory(t *testing.T) {
+	for _, memory := range []string{"", "    memory: {scope: conversation}\n"} {
+		withSharedRig(t, func(r *rig) {
+			r.apply(strings.Replace(sharedCompany, "approve: [send]", "approve: []", 1))
+			r.takeOver()
+			r.request(events.Mail{ID: "1", Sender: "chat:ann", Conversation: "c"}, callAskBank)
+			r.apply(rigCompany + memory)
+			r.takeOver()
+
+			_, questions := r.atBank()
+			owed := questions[0].Answers().Owed[0]
+			answer := owed.Answer("bank", 1, asJSON("It is."), "")
+			answer.Baggage = questions[0].Baggage.Answer(owed)
+			r.post(answer)
+			r.completion(answer.ID)
+			if resume := r.lastTurn().Resume; resume == nil || resume.Events[0].ID != "1" {
+				r.t.Errorf("with %q, the answer's turn resumed %+v", memory, resume)
 			}
 		})
 	}
