@@ -47,7 +47,8 @@ func withoutBubblewrap(t *testing.T) (variable string) {
 func checkConfig(t *testing.T, variable string, command ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), command[0], append(command[1:], "config", "check")...)
-	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), variable)
+	cmd.Dir = t.TempDir()
+	cmd.Env = append(os.Environ(), variable)
 	said, err := launcher.Output(cmd)
 	if err != nil {
 		t.Fatal(err)

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"encoding/json/jsontext"
 	"errors"
 	"strings"
 	"time"
@@ -57,7 +56,7 @@ func isRefusal(err error) bool {
 // storedContent returns the content of a mail as the node stores it, which is without links. It is "" for data that GraphQL
 // does not pass on as it is, such as an object that has a key twice.
 func storedContent(data json.RawMessage, uploads []client.Upload) string {
-	if !jsontext.Value(data).IsValid() {
+	if !data.IsValid() {
 		return ""
 	}
 
