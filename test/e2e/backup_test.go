@@ -51,8 +51,9 @@ func (s logServers) launch(t *testing.T, args ...string) (all []*running) {
 	return all
 }
 
+// start runs nodes whose programs can write to the test's files.
 func (s logServers) start(t *testing.T, args ...string) []*running {
-	all := s.launch(t, append([]string{"run"}, args...)...)
+	all := s.launch(t, append([]string{"run", "--confine-except", "*"}, args...)...)
 	for _, p := range all {
 		p.awaitAPI(time.Minute)
 	}
