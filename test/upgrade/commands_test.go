@@ -102,11 +102,17 @@ func missing(before, after []string) []string {
 	return slices.Compact(gone)
 }
 
+// unsafeDefault matches the released defaults that have become true because they were unsafe. The changelog has their steps.
+var unsafeDefault = regexp.MustCompile(` --(company-keep-applied|stream-require-secret) \(default false\)$`)
+
 func TestCommandsAndFlags(t *testing.T) {
 	eachRelease(t, func(t *testing.T, release build) {
 		released := surface(helps(t, release))
 		if !slices.Contains(released, "send --wait [=2m0s]") {
 			t.Fatalf("the help was not understood: %q", released)
+		}
+		for i, promise := range released {
+			released[i] = unsafeDefault.ReplaceAllString(promise, " --$1 (default true)")
 		}
 		for _, gone := range missing(released, surface(helps(t, current))) {
 			t.Errorf("gone or changed: tenure %s", gone)
