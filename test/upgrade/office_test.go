@@ -32,6 +32,17 @@ func (n *node) openJob(seat, mail string) string {
 	return jobID.FindString(n.do("send "+seat+" --id "+mail+" --wait", `"job-`))
 }
 
+// openedJob returns the job that openJob has opened. A repeat of that mail is refused if its release has left no record of its data.
+func (n *node) openedJob(seat, mail string) string {
+	n.t.Helper()
+	out, err := n.try(n.t.Context(), n.build, "send "+seat+" --id "+mail+" --wait")
+	if err != nil && strings.Contains(fmt.Sprint(out, err), "no longer known") {
+		return jobID.FindString(n.do("turn explain "+seat+" "+mail+" -o json", `"job-`))
+	}
+
+	return n.openJob(seat, mail)
+}
+
 // ordered lists the mail for which the shop was called.
 func (s site) ordered() (ids []string) {
 	for _, m := range orderedFor.FindAllStringSubmatch(strings.Join(s.lines("orders"), "\n"), -1) {
@@ -63,7 +74,7 @@ func (n *node) storeOffice(name string) {
 func (n *node) finishOffice(name, sandboxOutcome string) {
 	jobs := map[string]string{}
 	for kind, seat := range officeJobs {
-		jobs[kind] = n.openJob(seat, name)
+		jobs[kind] = n.openedJob(seat, name)
 	}
 	n.do("job show "+jobs["approval"]+" -o json", `"WAITING"`, `"for": "`+name+`"`, `"to": "ada"`)
 	n.do("job show "+jobs["question"]+" -o json", `"WAITING"`, "Which size?")

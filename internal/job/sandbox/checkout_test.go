@@ -232,6 +232,9 @@ func TestCheckoutThatEndsOnAnotherBranch(t *testing.T) {
 	} {
 		ref, s := r.run("echo fixed >numbers; " + script)
 		bundle, _ := r.bundle(ref)
+		if len(bundle) == 0 {
+			t.Fatalf("%s: there is no bundle: %+v", script, s)
+		}
 		os.WriteFile(r.dir+"/bundle", bundle, 0o600)
 		if got := r.sh("cd first; git fetch -q ../bundle HEAD; git show FETCH_HEAD:numbers"); got != "fixed" {
 			t.Errorf("%s: the work is lost: %+v", script, s)

@@ -149,30 +149,36 @@ func TestNoMechanismLetsAProgramUseTheUsersSocketsOrEmptyAFile(t *testing.T) {
 
 	eachMechanism(t, func(t *testing.T, _ int, user *subprocess.User) {
 		dir, c := machine(t)
-		stream, err := net.Listen("unix", dir+"/home/stream")
+		// Elsewhere, other packages' tests would hide these sockets, and fail if one is gone by the time that they mount over it.
+		sockets, err := os.MkdirTemp("/tmp", "sockets") //nolint:usetesting // another user must get in
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer os.RemoveAll(sockets)
+		stream, err := net.Listen("unix", sockets+"/stream")
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer stream.Close()
-		datagrams, err := net.ListenPacket("unixgram", dir+"/home/datagrams")
+		datagrams, err := net.ListenPacket("unixgram", sockets+"/datagrams")
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer datagrams.Close()
-		if err := errors.Join(os.Chmod(dir+"/home/stream", 0o777), os.Chmod(dir+"/home/datagrams", 0o777)); err != nil {
+		if err := errors.Join(os.Chmod(sockets, 0o755), os.Chmod(sockets+"/stream", 0o777), os.Chmod(sockets+"/datagrams", 0o777)); err != nil {
 			t.Fatal(err)
 		}
 
-		const script = `import multiprocessing, os, socket
+		const script = `import multiprocessing, os, socket, sys
 for name, act in dict(
-    stream=lambda: socket.socket(socket.AF_UNIX).connect("home/stream"),
-    datagram=lambda: socket.socketpair(socket.AF_UNIX, socket.SOCK_DGRAM)[0].sendto(b"x", "home/datagrams"),
+    stream=lambda: socket.socket(socket.AF_UNIX).connect(sys.argv[1] + "/stream"),
+    datagram=lambda: socket.socketpair(socket.AF_UNIX, socket.SOCK_DGRAM)[0].sendto(b"x", sys.argv[1] + "/datagrams"),
     truncate=lambda: os.truncate("public", 0), emptied=lambda: os.open("public", os.O_RDONLY | os.O_TRUNC),
     pair=socket.socketpair, tcp=socket.socket, semaphore=multiprocessing.get_context("fork").Lock,
 ).items():
     try: act(); print(name)
     except OSError: pass`
-		got := outputOf(t, subprocess.Program{Command: []string{python, "-c", script}, Dir: dir, User: user, Confined: c})
+		got := outputOf(t, subprocess.Program{Command: []string{python, "-c", script, sockets}, Dir: dir, User: user, Confined: c})
 		if want := "pair tcp semaphore"; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

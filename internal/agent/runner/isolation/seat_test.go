@@ -160,6 +160,16 @@ func TestABackupThatIsWrittenLaterStaysHidden(t *testing.T) {
 	}
 }
 
+// The home folder in /etc/passwd is hidden also if HOME is another. Shims on PATH, such as pyenv's, still lead there.
+func TestToolchainsShowInBothHomeFolders(t *testing.T) {
+	shown := isolation.Toolchains("/srv/node", "/srv/node", "/home/ada")
+	for _, want := range []string{"/srv/node/.pyenv", "/home/ada/.pyenv"} {
+		if !slices.Contains(shown, want) {
+			t.Errorf("%s does not show", want)
+		}
+	}
+}
+
 func TestWhoIsIsolated(t *testing.T) {
 	if err := subprocess.CanConfine(nil); err != nil {
 		t.Skip(err)
