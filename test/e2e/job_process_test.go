@@ -55,9 +55,9 @@ roles:
 }
 
 // suspend sends mail to clerk, and returns the job on which its turn suspends.
-func (p *running) suspend(mail string) apiJob {
+func (p *running) suspend(mail string, flags ...string) apiJob {
 	p.t.Helper()
-	p.must(nil, "send", "clerk", "--id", mail)
+	p.must(nil, append([]string{"send", "clerk", "--id", mail}, flags...)...)
 	var list struct{ Jobs []apiJob }
 	fleettest.Eventually(p.t, time.Minute, "the job of "+mail, func() bool {
 		list.Jobs = nil

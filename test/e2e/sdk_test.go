@@ -131,7 +131,7 @@ roles:
 	a := start("a")
 	a.must(nil, "send", "clerk", "--id", "order", "--data", `{"text":"We need paper."}`)
 	a.await(3*time.Minute, `msg=turn_completed .*seat=clerk`)
-	id := a.suspend("order").ID
+	id := a.suspend("order", "--data", `{"text":"We need paper."}`).ID
 	a.Kill()
 
 	b := start("b")
