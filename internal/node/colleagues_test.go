@@ -13,7 +13,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
-	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 )
@@ -103,7 +102,7 @@ func TestErasureFindsWhatAColleagueKeptInHerScope(t *testing.T) {
 	}
 }
 
-func TestEveryAgentIsToldItsColleaguesAndKeepsNoChats(t *testing.T) {
+func TestEveryAgentIsToldItsColleagues(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const doc = `company: {name: Acme}
@@ -120,9 +119,6 @@ roles:
 			_, told := made.Traits().Instructions(runner.Request{})
 			if !strings.Contains(told, `"company":"Acme"`) || !strings.Contains(told, `{"handle":"ada","title":"Owner","human":true}`) {
 				t.Errorf("%s is told: %s", role.Handle, told)
-			}
-			if r, is := made.(program.CLI); is && !slices.Contains(r.Kind.Program, "--ephemeral") {
-				t.Errorf("it runs %q", r.Kind.Program)
 			}
 		}
 	})

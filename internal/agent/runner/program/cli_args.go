@@ -23,7 +23,7 @@ func claudeForSeat(k CLIKind, args []string) CLIKind {
 		k.Program = slices.Insert(slices.Clone(k.Program), 1, "--disallowedTools="+strings.Join(denied, ",")) // a flag follows, which ends the list
 	}
 	args = slices.DeleteFunc(args, func(arg string) bool { return arg == "--continue" || arg == "-c" }) // there is nothing to continue
-	return k.With([]string{"--no-session-persistence"}).With(args)
+	return k.With(args)
 }
 
 // toolsNamed returns the tools that Claude Code's arguments ask for.
@@ -43,9 +43,9 @@ func toolsNamed(args []string) (names []string) {
 }
 
 func codexForSeat(k CLIKind, args []string) CLIKind {
-	drop := []string{"--ephemeral"}      // Codex refuses a flag that is repeated
 	if slices.Contains(args, "--last") { // there is nothing to continue
-		drop = append(drop, "resume", "fork", "--last", "--all")
+		args = slices.DeleteFunc(args, func(arg string) bool { return slices.Contains([]string{"resume", "fork", "--last", "--all"}, arg) })
 	}
-	return k.With([]string{"--ephemeral"}).With(slices.DeleteFunc(args, func(arg string) bool { return slices.Contains(drop, arg) }))
+
+	return k.With(args)
 }

@@ -24,12 +24,12 @@ func TestForSeat(t *testing.T) {
 		agent, args string
 		want        string // … stands for the rest of the kind's own arguments
 	}{
-		{"claude-code", "--continue --model m -c", all + "… --no-session-persistence --model m"},
-		{"claude-code", "--append-system-prompt SendMessage", all + "… --no-session-persistence --append-system-prompt SendMessage"},
+		{"claude-code", "--continue --model m -c", all + "… --model m"},
+		{"claude-code", "--append-system-prompt SendMessage", all + "… --append-system-prompt SendMessage"},
 		{"claude-code", "--tools=Read,CronList --allowedTools Bash SendMessage",
-			"claude --disallowedTools=CronCreate,CronDelete,ScheduleWakeup,ListAgents -p… --no-session-persistence --tools=Read,CronList --allowedTools Bash SendMessage"},
-		{"codex", "-m m --ephemeral", "codex exec… --ephemeral -m m"},
-		{"codex", "resume --last --all -", "codex exec… --ephemeral -"},
+			"claude --disallowedTools=CronCreate,CronDelete,ScheduleWakeup,ListAgents -p… --tools=Read,CronList --allowedTools Bash SendMessage"},
+		{"codex", "-m m --ephemeral", "codex exec… -m m --ephemeral"},
+		{"codex", "resume --last --all -", "codex exec… -"},
 	} {
 		kind := program.CLIKinds[c.agent]
 		args := strings.Fields(c.args)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/google/uuid"
@@ -51,21 +50,15 @@ func (c CLI) runInSession(ctx context.Context, req runner.Request, calls runner.
 	}
 }
 
-// without returns the kind without an argument that ForSeat may have added.
-func (k CLIKind) without(arg string) CLIKind {
-	k.Program = slices.DeleteFunc(slices.Clone(k.Program), func(a string) bool { return a == arg })
-	return k
-}
-
 func claudeInSession(k CLIKind, id, _ string) CLIKind {
-	if k = k.without("--no-session-persistence"); id == "" {
+	if id == "" {
 		return k
 	}
 	return k.With([]string{"--resume", id})
 }
 
 func codexInSession(k CLIKind, id, dir string) CLIKind {
-	if k = k.without("--ephemeral"); id == "" {
+	if id == "" {
 		return k
 	}
 	return k.With([]string{"--cd", dir, "resume", id, "-"}) // without --cd it works where the session began

@@ -31,7 +31,6 @@ import (
 // tools. The turn's mail can make it fail, or not find its session.
 const likeClaude = `work=$(cat); lists=$1; shift; file=$CLAUDE_CONFIG_DIR/projects/log; mkdir -p "${file%/*}"
 case "$* $work" in
-*--no-session-persistence*) file=$TMPDIR/log ;;
 *--resume*unloadable*) echo 'No conversation found with session ID' >&2; exit 1 ;;
 *--resume*silent*) exit 1 ;;
 *--resume*hangs*) exec tail -f /dev/null ;;
