@@ -49,7 +49,8 @@ function serveProvider(issuer) {
 before(async () => {
   await once(server.listen(0, '127.0.0.1'), 'listening') // and answers nothing until the node has started
   const issuer = `http://localhost:${server.address().port}` // another site than the node's 127.0.0.1
-  const api = { listen: '127.0.0.1:0', tokens: write('token', 'the-token-of-an-admin'), oidc: { issuer, client_id: 'tenure', client_secret_file: write('secret', secret + '\n') } }
+  const api = { listen: '127.0.0.1:0', tokens: write('tokens', 'the-token-of-an-admin admin'), oidc: { issuer, client_id: 'tenure', client_secret_file: write('secret', secret + '\n') } }
+  write('token', 'the-token-of-an-admin')
   const config = write('node.yaml', JSON.stringify({ data_dir: dir + '/data', api }))
   node = spawn(tenure, ['run', '--config', config, '--company', company(buyer, person('ada'), person('bob'))], { stdio: ['ignore', 'ignore', 'pipe'] })
   ;[addr, browser] = await Promise.all([firstMatch(node.stderr, /msg=node_started.* api=(\S+)\s/), browse('--host-resolver-rules=MAP proxy.example 127.0.0.1', '--no-proxy-server')])
