@@ -108,8 +108,14 @@ func approveThroughKilledNodes(t *testing.T, program []string) {
 	endpoint := httptest.NewServer(script)
 	t.Cleanup(endpoint.Close)
 	dir := t.TempDir()
-	shop := httptest.NewServer(mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return shopServer(dir) }, nil))
-	t.Cleanup(shop.Close)
+	server := shopServer(dir)
+	shop := httptest.NewServer(mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return server }, nil))
+	t.Cleanup(func() {
+		for session := range server.Sessions() { // killed nodes end none
+			session.Close()
+		}
+		shop.Close()
+	})
 	command, _ := json.Marshal(program)
 	company := fileOf(t, "company.yaml", fmt.Sprintf(`company: {name: Acme}
 servers:
