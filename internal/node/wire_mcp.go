@@ -26,6 +26,7 @@ func (n *Node) wireMCP(ctx context.Context, report health.Reporter, transcripts 
 		role, _ := n.company().Role(handle)
 		return role.MaxTurns() > 1
 	}
+
 	return s, module{parts: []component.Part{s}, revised: s.Applied, seatTools: s.Tools, close: func(ctx context.Context) {
 		s.Close()
 		old.wait(ctx, removeAtEnd)

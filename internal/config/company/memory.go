@@ -24,5 +24,6 @@ func readMemory(n strictyaml.Place) events.ScopeMode {
 	if ok && !known {
 		scope.Refuse(strictyaml.Quote(text)+" is not a memory scope", "write sender or conversation to keep those apart, or seat for one shared memory")
 	}
+
 	return mode
 }

@@ -138,6 +138,7 @@ func (f Folder) make(root string, h Home) error {
 			}
 		}
 	}
+
 	return nil
 }
 

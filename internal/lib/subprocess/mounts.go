@@ -76,6 +76,7 @@ func (c Confinement) steps(program string, user *User) (all []step) {
 		}
 	}
 	slices.SortFunc(all, func(a, b step) int { return cmp.Or(strings.Compare(a.at, b.at), cmp.Compare(a.rule, b.rule)) })
+
 	return slices.DeleteFunc(slices.Compact(all), func(s step) bool { return s.rule != ruleOwn && stoppedAt(s.at) != "" })
 }
 
@@ -169,6 +170,7 @@ func (c Confinement) mounts(program string, user *User) mountTable {
 		}
 		t.note(s)
 	}
+
 	return t
 }
 

@@ -168,6 +168,7 @@ func (e Exec) withState(ctx context.Context, req runner.Request, layout session.
 		e.env.Vars[slices.Index(e.env.Vars, "HOME="+e.home.Home)] = "HOME=" + home
 	}
 	e.own = []string{e.home.Tmp, home, s.State(), s.Dir()}
+
 	return e, s, release, nil
 }
 

@@ -134,6 +134,7 @@ func (s *Session) openFolder() (err error) {
 		return err
 	}
 	group, _ := json.Marshal(s.group) // strings always encode
+
 	return errors.Join(s.tree.root.WriteFile(groupFile, group, 0o600), s.tree.mkdir(stateDir), s.tree.mkdir(workDir), s.tree.mkdir(homeDir))
 }
 

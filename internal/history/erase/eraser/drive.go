@@ -131,6 +131,7 @@ func (s *scan) remove(ctx context.Context, id string, traces []finder.Trace, unr
 			traces = slices.DeleteFunc(slices.Clone(traces), func(t finder.Trace) bool { return t.Seat == seat && pending(t) })
 		}
 	}
+
 	return errors.Join(unsettled, s.dropAnswered(ctx), s.drop(ctx, state, traces, unrecorded))
 }
 
