@@ -8,9 +8,11 @@ import (
 	"strings"
 )
 
-// maxFrozen is how many entries a frozen folder may have. Each costs a mount at every start, and a larger folder,
-// such as /etc, has files whose replacements programs need to see.
-const maxFrozen = 64
+// MaxFrozen is how many entries a frozen folder may have. Each costs a mount at every start.
+const MaxFrozen = 256
+
+// neverFrozen have files whose replacements programs need to see.
+var neverFrozen = []string{"/", "/etc"}
 
 // temporary are the folders that a confined program finds empty. The sockets in /run lead to services that would do
 // for the program what it cannot do itself.
@@ -159,7 +161,7 @@ func (c Confinement) mounts(program string, user *User) mountTable {
 			t.mount(s.at, readable, "--ro-bind", s.at)
 		case s.rule == ruleLinks && now == writable:
 			t.freeze(s.at, steps)
-		case s.rule == ruleFrozen && now == readable && s.at != "/" && user.may(s.at, mayList|mayEnter):
+		case s.rule == ruleFrozen && now == readable && !slices.Contains(neverFrozen, s.at) && user.may(s.at, mayList|mayEnter):
 			t.freeze(s.at, steps)
 		case s.rule == ruleHidden && (now == readable || now == writable): // to hide it again would show its name
 			if isDir(s.at) {
@@ -222,7 +224,7 @@ func (t *mountTable) show(path string, a access) {
 func (t *mountTable) freeze(dir string, steps []step) {
 	was := t.at(dir)
 	entries, err := os.ReadDir(dir)
-	if err != nil || len(entries) > maxFrozen {
+	if err != nil || len(entries) > MaxFrozen {
 		if was == writable {
 			t.mount(dir, readable, "--ro-bind", dir)
 		}

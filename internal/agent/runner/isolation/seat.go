@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/company"
@@ -97,8 +96,6 @@ type Program struct {
 	Mounts           bool // see subprocess.Confinement
 	// InWorkdir: it starts in the node's working directory, so its relative arguments name files there.
 	InWorkdir bool
-	// Brief: it ends with its turn, and its start is to be quick. It may see what is added to the working directory meanwhile.
-	Brief bool
 	// Published: what it prints is shown to strangers, so it does not see the node's working directory.
 	Published bool
 }
@@ -119,14 +116,17 @@ func (s Seat) Confine(p Program) *subprocess.Confinement {
 		Private: append(here.homes, os.TempDir()), Shown: shown,
 	}
 	c.Frozen = Frozen(c.Hidden, dirs)
-	switch dir := workdir(); {
-	case p.Published:
+	dir := workdir()
+	entries, _ := os.ReadDir(dir) // what the node cannot list, its programs cannot either
+	switch {
+	case p.Published, slices.Contains(here.homes, dir):
 		c.Private = append(c.Private, dir)
-	case slices.Contains(here.homes, dir):
-	case p.Brief || dir == "/" || inAny(dir, dirs):
-		showWorkdir(c, dir, named)
+	case inAny(dir, dirs):
+		showWorkdir(c, dir, n.private(entries), named)
+	case len(entries) > subprocess.MaxFrozen:
+		c.Private = append(c.Private, dir)
 	default: // a backup may be written there while the program runs
-		showWorkdir(c, dir, named)
+		showWorkdir(c, dir, n.private(entries), named)
 		c.Frozen = append(c.Frozen, dir)
 	}
 	c.Private = append(c.Private, othersDirs(dirs, c)...)
@@ -181,33 +181,6 @@ func othersDirs(dirs []string, c *subprocess.Confinement) []string {
 	return slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool {
 		return dir == "/" || inAny(dir, own) || slices.Contains(shown, dir)
 	})
-}
-
-// showWorkdir shows the node's working directory, without the entries that only their owner may read: backups, exports
-// and the folders of `tenure init` are like that. Such an entry shows whole if the command names something in it.
-func showWorkdir(c *subprocess.Confinement, dir string, named []string) {
-	c.Shown = append(c.Shown, dir)
-	given := sync.OnceValue(func() []string { return resolvedAll(slices.Concat(c.Shown, c.Own)) })
-	wanted := sync.OnceValue(func() []string { return append(resolvedAll(named), named...) })
-
-	entries, _ := os.ReadDir(dir)
-	for _, e := range entries {
-		const groupOrOthersRead = 0o044
-		info, err := e.Info()
-		if err != nil || info.Mode()&groupOrOthersRead != 0 {
-			continue
-		}
-
-		path := filepath.Join(dir, e.Name())
-		isBelow := func(other string) bool { return within(other, path) }
-		switch {
-		case slices.ContainsFunc(wanted(), isBelow), slices.Contains(given(), path):
-		case e.IsDir() && slices.ContainsFunc(given(), isBelow):
-			c.Private = append(c.Private, path)
-		default:
-			c.Hidden = append(c.Hidden, path)
-		}
-	}
 }
 
 // roleDirs returns the dirs of the company's roles, without links.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -156,6 +157,52 @@ func TestABackupThatIsWrittenLaterStaysHidden(t *testing.T) {
 			if !slices.Equal(got, []string{"extra/prices"}) {
 				t.Errorf("it read %q", got)
 			}
+
+			for i := range subprocess.MaxFrozen {
+				isolationtest.Write(t, ".", map[string]string{strconv.Itoa(i): ""})
+			}
+			confined = nodeWith(nodeconfig.Config{}).Role(company.Role{}).Confine(isolation.Program{Command: []string{"sh", "prices"}, InWorkdir: true})
+			got = run(t, confined, "read -r _; cat prices last.tar", func() { isolationtest.Write(t, ".", map[string]string{"last.tar": "backup"}) })
+			if !slices.Equal(got, []string{"extra/prices"}) {
+				t.Errorf("in a large folder, it read %q", got)
+			}
+		})
+	}
+}
+
+func TestAProgramCannotOpenAPrivateEntryForTheNext(t *testing.T) {
+	for _, mechanism := range []string{"bubblewrap", "Landlock"} {
+		t.Run(mechanism, func(t *testing.T) {
+			dir := isolationtest.Dir(t)
+			userMachine(t, dir)
+			if mechanism == "Landlock" {
+				withoutBubblewrap(t, dir)
+			}
+			if err := subprocess.CanConfine(nil); err != nil {
+				t.Skip(err)
+			}
+
+			turn := func(script string) []string {
+				node := nodeWith(nodeconfig.Config{DataDir: "data"}) // as after a restart
+				node.SeatsDir = "data/seats"
+
+				return run(t, node.Role(company.Role{}).Confine(isolation.Program{Command: []string{"sh"}}), script, func() {})
+			}
+			turn("chmod a+rx backup.tar fleet")
+			if got := turn("cat prices backup.tar fleet/ca.key"); !slices.Equal(got, []string{"project/prices"}) {
+				t.Errorf("it read %q", got)
+			}
+
+			if err := os.Remove("backup.tar"); err != nil {
+				t.Fatal(err)
+			}
+			turn(":")
+			if err := os.WriteFile("backup.tar", []byte("public"), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			if got := turn("cat backup.tar"); !slices.Equal(got, []string{"public"}) {
+				t.Errorf("of a new file with the old name, it read %q", got)
+			}
 		})
 	}
 }
@@ -234,7 +281,7 @@ func BenchmarkStart(b *testing.B) {
 			for b.Loop() {
 				p := subprocess.Program{Command: []string{"true"}, Mark: subprocess.Mark{DataDir: "d", Incarnation: "i", Started: started}, Of: "seat"}
 				if mechanism != "none" {
-					p.Confined = seat.Confine(isolation.Program{Command: p.Command, Own: []string{home + "/work"}, InWorkdir: true, Brief: true})
+					p.Confined = seat.Confine(isolation.Program{Command: p.Command, Own: []string{home + "/work"}, InWorkdir: true})
 				}
 
 				child, err := p.Start()

@@ -67,7 +67,6 @@ type Exec struct {
 	token    func(text string) string // removes the token of the run; nil: it has none
 	home     subprocess.Home
 	isolated bool
-	kept     bool            // it stays for further turns
 	agent    isolation.Agent // the zero value unless owned
 	own      []string        // the folders that it can change if it is isolated
 	tools    string          // HOST:PORT of the gateway, which the program reaches whatever its Network; "" for none

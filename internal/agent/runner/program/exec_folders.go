@@ -85,7 +85,6 @@ func (e Exec) confinement(command []string) *subprocess.Confinement {
 	p := e.agent.Program(command)
 	p.Own = slices.DeleteFunc(slices.Clone(e.own), func(dir string) bool { return dir == "" })
 	p.InWorkdir = e.Dir == ""
-	p.Brief = !e.owned && !e.kept
 
 	return e.Isolation.Confine(p)
 }

@@ -112,7 +112,6 @@ func (k KeptExec) launch(ctx context.Context, e Exec, req runner.Request, key pr
 	if err := e.noLeftovers(ctx, req.Seat); err != nil {
 		return nil, err
 	}
-	e.kept = true
 	e.skims = k.Multiplex // to learn whose line it was
 	e.Folder.Slot, e.Folder.OneWork = at.index, k.Multiplex
 	if e, err = e.withFolders(key.scope != "", nil); err != nil {

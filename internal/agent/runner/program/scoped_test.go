@@ -197,3 +197,24 @@ func TestAnACPAgentKeepsNothingWithoutASession(t *testing.T) {
 		t.Errorf("its home is %s (%v), and it left %v", reply.JSON, err, left)
 	}
 }
+
+// BenchmarkKeptTurn compares the turns of a program that runs already, with and without isolation.
+func BenchmarkKeptTurn(b *testing.B) {
+	data := b.TempDir()
+	for name, seat := range map[string]isolation.Seat{"plain": {}, "isolated": isolated(nodeconfig.Config{DataDir: data})} {
+		b.Run(name, func(b *testing.B) {
+			e := program.Exec{
+				Program: []string{"sh", "-c", `while read -r turn; do echo '{"type":"done"}'; done`}, Isolation: seat,
+				Folder: subprocess.Folder{Path: data + "/seats/writer"}, Mark: subprocess.Mark{DataDir: "bench", Incarnation: "node-0:0123abcd"},
+			}
+			k := program.KeptExec{Exec: e, KeepAlive: 1 << 50, Programs: &program.Programs{}, Current: func() bool { return true }}
+			defer k.Programs.Close(b.Context())
+
+			for b.Loop() {
+				if _, err := k.Run(b.Context(), runnertest.Request(), &witness{}); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
