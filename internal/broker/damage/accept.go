@@ -45,7 +45,7 @@ func (s Store) Accept(found Findings, now time.Time) error {
 		return err
 	}
 
-	return errors.Join(remove(s.file(damagedFile)), s.Unseal())
+	return s.Forget()
 }
 
 // salvage leaves only records in the blocks of a stream, and has NATS count them again.
@@ -56,6 +56,9 @@ func (s Store) salvage(dir string) error {
 		b, err := os.ReadFile(s.file(file))
 		if err != nil {
 			return fmt.Errorf("%w; remove the file to give up its messages", err)
+		}
+		if compressed(b) {
+			continue
 		}
 
 		var kept []byte

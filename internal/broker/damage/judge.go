@@ -2,6 +2,9 @@ package damage
 
 import "fmt"
 
+// noRecordAt begins a finding, and is followed by the offset.
+const noRecordAt = "no valid record at byte "
+
 // A block is what one file of a stream or of a Raft log has. Its good part is the records before the first flaw.
 type block struct {
 	size, good int
@@ -69,7 +72,7 @@ type place struct {
 func (s standard) judge(k block, p place) string {
 	switch {
 	case k.good < k.size && s.flushed(k, p):
-		return fmt.Sprintf("no valid record at byte %d", k.good)
+		return fmt.Sprint(noRecordAt, k.good)
 	case p.newest && k.hasMessage && k.highest < s.end():
 		// A block without a message may be the unflushed successor of one that was purged, and so proves nothing.
 		return fmt.Sprintf("it ends with message %d, and later ones are missing", k.highest)

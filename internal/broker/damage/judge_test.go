@@ -17,6 +17,8 @@ const (
 	testDir   = "$G/streams/S"
 	testKey   = "S-1"
 	tombstone = 1 << 62
+
+	headersLengthAt = 22 + len("s") // in a record that encode returns
 )
 
 var little = binary.LittleEndian
@@ -116,8 +118,9 @@ func TestOnlyFlushedBytesCount(t *testing.T) {
 
 		at := random.IntN(flushed * recordSize)
 		b[at] ^= 1 << random.IntN(8)
-		onlyRecord := flushed == 1 // nothing then shows that the block was ever flushed
-		if got := s.Judge(b, testDir, damage.Place{Newest: true}); got == "" && !onlyRecord {
+		onlyRecord := flushed == 1                                                                      // nothing then shows that the block was ever flushed
+		miscounted := at%recordSize == headersLengthAt && b[at] <= byte(recordSize-headersLengthAt-4-8) // as a sender may
+		if got := s.Judge(b, testDir, damage.Place{Newest: true}); got == "" && !onlyRecord && !miscounted {
 			t.Fatalf("seed %d: the flip at byte %d was not found", seed, at)
 		}
 	}

@@ -45,8 +45,7 @@ func newChecksum(name string) *highwayhash.Digest64 {
 	return h
 }
 
-// A format is what the records of one block look like. No checksum covers their lengths, so those are judged by the shape
-// that they give a record.
+// A format is what the records of one block look like.
 type format struct {
 	sum       *highwayhash.Digest64
 	noSubject bool
@@ -60,23 +59,26 @@ func blockOf(dir string, n int) (file string, _ format) {
 	return fmt.Sprintf("%s/msgs/%d.blk", dir, n), format{sum: sum, noSubject: raft}
 }
 
-// beginsWithHeaders reports whether b begins with headers of that length. No sender of mail can avoid their empty last
-// line, and so condemn all servers: NATS writes it anew when the mail passes to the nodes' account.
-func beginsWithHeaders(b []byte, length uint32) bool {
-	return uint64(length) <= uint64(len(b)) && bytes.HasSuffix(b[:length], []byte("\r\n\r\n"))
-}
+// compressed reports whether NATS has compressed a block, whose records then cannot be read. No stream of a fleet asks for
+// that, but a client with the secret can create one that does. As a size, these bytes are more than a message may have.
+func compressed(b []byte) bool { return bytes.HasPrefix(b, []byte("cmp\x01")) }
 
 // A record is one whole entry of a block, with the right checksum.
 type record struct {
 	size    int
 	seq     uint64
 	message bool // neither erased nor a tombstone
+	headers []byte
 }
 
 // sizeOf returns the size that the record at the beginning of b claims. b has at least minRecord bytes.
 func sizeOf(b []byte) int { return int(little.Uint32(b) &^ hasHeaders) }
 
-// readRecord returns the record with which b begins, if that has so many bytes.
+// seqOf returns the sequence that it claims.
+func seqOf(b []byte) uint64 { return little.Uint64(b[4:]) &^ seqFlags }
+
+// readRecord returns the record with which b begins, if that has so many bytes. It demands of a message what NATS does to
+// read it (msgFromBufEx in its filestore.go), and no more: a sender chooses every byte of the headers, and their length.
 func readRecord(b []byte, size int, f format) (_ record, ok bool) {
 	word := little.Uint32(b)
 	subjectEnd := recordHead + int(little.Uint16(b[recordHead-2:]))
@@ -90,8 +92,14 @@ func readRecord(b []byte, size int, f format) (_ record, ok bool) {
 	if f.noSubject && subjectEnd > recordHead {
 		return record{}, false
 	}
-	if body > subjectEnd && !beginsWithHeaders(b[body:end], little.Uint32(b[subjectEnd:])) {
-		return record{}, false
+
+	var headers []byte
+	if body > subjectEnd {
+		length := little.Uint32(b[subjectEnd:])
+		if uint64(length) > uint64(end-body) {
+			return record{}, false
+		}
+		headers = b[body:][:length]
 	}
 
 	h := f.sum
@@ -99,9 +107,9 @@ func readRecord(b []byte, size int, f format) (_ record, ok bool) {
 	_, _ = h.Write(b[4 : recordHead-2]) // a hash never fails
 	_, _ = h.Write(b[recordHead:subjectEnd])
 	_, _ = h.Write(b[body:end])
-	seq := little.Uint64(b[4:])
+	message := little.Uint64(b[4:])&seqFlags == 0
 
-	return record{size: size, seq: seq &^ seqFlags, message: seq&seqFlags == 0}, h.Sum64() == little.Uint64(b[end:])
+	return record{size: size, seq: seqOf(b), message: message, headers: headers}, h.Sum64() == little.Uint64(b[end:])
 }
 
 // maxTries bounds the checksums that walk computes in vain for one block, so that no content makes it slow.
@@ -143,9 +151,7 @@ const maxRecord = 64 << 20
 
 // mayBeRecord reports whether b begins with a size that a record can have, and a sequence that a stream can reach.
 func mayBeRecord(b []byte) bool {
-	seq := little.Uint64(b[4:]) &^ seqFlags
-
-	return sizeOf(b) >= minRecord && sizeOf(b) <= maxRecord && seq > 0 && seq < 1<<40
+	return sizeOf(b) >= minRecord && sizeOf(b) <= maxRecord && seqOf(b) > 0 && seqOf(b) < 1<<40
 }
 
 // contains reports whether an offset lies within the flawed record with which b begins. What looks like a record there is

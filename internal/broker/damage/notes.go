@@ -1,11 +1,15 @@
 package damage
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/lib/durable"
@@ -37,8 +41,29 @@ func (s Store) noted() (found Findings, _ error) {
 		return Findings{{File: damagedFile, What: "the server has noted damage, and the note cannot be read"}}, nil
 	}
 
-	return found, nil
+	return slices.DeleteFunc(found, s.falseAlarm), nil
 }
+
+// falseAlarm reports whether a noted finding is about a whole record whose headers do not end with an empty line. Release
+// 0.6.0 takes that for damage, on all servers at once.
+func (s Store) falseAlarm(noted Finding) (is bool) {
+	var n int
+	if _, err := fmt.Sscanf(path.Base(noted.File), "%d.blk", &n); err != nil {
+		return false
+	}
+
+	file, f := blockOf(noted.log(), n)
+	b, _ := os.ReadFile(s.file(file)) // without it, the finding stands
+	walk(b, f, func(at int, r record) {
+		odd := len(r.headers) > 0 && !bytes.HasSuffix(r.headers, []byte("\r\n\r\n"))
+		is = is || (odd && noted.What == fmt.Sprint(noRecordAt, at))
+	})
+
+	return is
+}
+
+// Forget removes what is noted of the files as they are. It must precede every start of NATS.
+func (s Store) Forget() error { return errors.Join(remove(s.file(damagedFile)), s.Unseal()) }
 
 // A Record says when a store was found damaged, and how.
 type Record struct {

@@ -5,9 +5,9 @@
 // docs/design/event-log.md.
 //
 // A power cut strikes all servers at once, so a flaw that a crash may explain counts only in bytes that are known to
-// have been flushed. For the same reason, no sender's mail may look like damage. The seal lies in a folder that NATS
-// empties at each start, so even a build that does not know the seal voids it. The layout of NATS's files is no
-// contract: TestScanReadsWhatNATSWrites must pass after each upgrade of NATS.
+// have been flushed. For the same reason, nothing that NATS has accepted may look like damage. The seal lies in a folder
+// that NATS empties at each start, so even a build that does not know the seal voids it. The layout of NATS's files is no
+// contract: TestScanReadsWhatNATSWrites and TestNoContentLooksLikeDamage must pass after each upgrade of NATS.
 package damage
 
 import (
@@ -37,8 +37,11 @@ func (s Store) in(name string) string { return filepath.Join(string(s), name) }
 // file returns the path of one of NATS's files.
 func (s Store) file(name string) string { return filepath.Join(string(s), "jetstream", name) }
 
-func (s Store) glob(pattern string) []string {
-	names, _ := fs.Glob(os.DirFS(s.file("")), pattern) // it fails only for a bad pattern
+func (s Store) glob(pattern string) []string { return s.globIn("", pattern) }
+
+// globIn takes the folder literally, since the name of a stream may look like a pattern.
+func (s Store) globIn(dir, pattern string) []string {
+	names, _ := fs.Glob(os.DirFS(s.file(dir)), pattern) // it fails only for a bad pattern
 	return names
 }
 
@@ -64,6 +67,9 @@ type Finding struct {
 
 	atEnd bool // a write that is under way looks the same
 }
+
+// log returns the folder of the stream or Raft group that has the file.
+func (f Finding) log() string { return path.Dir(path.Dir(f.File)) }
 
 // Findings are all that one check has found.
 type Findings []Finding
@@ -247,8 +253,8 @@ func (c *scan) snapshots(dir string) (last uint64, _ error) {
 
 // blockNumbers returns those of a log, the newest first.
 func (s Store) blockNumbers(dir string) (numbers []int) {
-	for _, file := range s.glob(dir + "/msgs/*.blk") {
-		if n, err := strconv.Atoi(strings.TrimSuffix(path.Base(file), ".blk")); err == nil {
+	for _, file := range s.globIn(dir+"/msgs", "*.blk") {
+		if n, err := strconv.Atoi(strings.TrimSuffix(file, ".blk")); err == nil {
 			numbers = append(numbers, n)
 		}
 	}
@@ -276,7 +282,7 @@ func (c *scan) blocks(ctx context.Context, dir string, s standard) error {
 		if err != nil {
 			return err
 		}
-		if !ok {
+		if !ok || compressed(b) {
 			continue
 		}
 

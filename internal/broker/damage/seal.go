@@ -74,7 +74,7 @@ func (s Store) Seal(ctx context.Context) error {
 	return writeJSON(s.file(sealFile), seal{Files: files, CRC: crc32.Checksum(files, castagnoli)})
 }
 
-// Unseal removes the seal for good. It must precede every start of NATS.
+// Unseal removes the seal for good.
 func (s Store) Unseal() error { return remove(s.file(sealFile)) }
 
 // checkSeal returns the files that have changed since the last clean stop, if there was one.

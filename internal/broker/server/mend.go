@@ -39,7 +39,7 @@ func (c Config) checkStore(ctx context.Context) (crashed bool, _ error) {
 		return false, fmt.Errorf("check the event log's files: %w", err)
 	}
 	if len(found) == 0 {
-		return !sealed && len(store.Streams()) > 0, store.Unseal()
+		return !sealed && len(store.Streams()) > 0, store.Forget()
 	}
 
 	c.Log.Error("broker_store_damaged", "server", c.Name, "what", found.String(), "do", damagedDo)

@@ -91,6 +91,9 @@ func (h *harm) apply(random *rand.Rand) error {
 	if h.cut {
 		return file.Truncate(int64(h.at))
 	}
+	for h.inHeadersLength() {
+		h.at++
+	}
 	_, err = file.WriteAt([]byte{h.before[h.at] ^ (1 << random.IntN(8))}, int64(h.at))
 
 	return err
@@ -124,6 +127,22 @@ func (h harm) spans() (spans []span) {
 	}
 
 	return spans
+}
+
+// inHeadersLength reports whether the harm lies in the length of a record's headers. NATS's checksum leaves that out, a
+// sender can choose it, and the manual says that only the seal protects it.
+func (h harm) inHeadersLength() bool {
+	const subjectLength, subject = 20, 22
+
+	spans := h.spans()
+	if h.target == snapshot || len(spans) == 0 {
+		return false
+	}
+
+	record := h.before[spans[0].start:]
+	at := h.at - spans[0].start - subject - int(binary.LittleEndian.Uint16(record[subjectLength:]))
+
+	return record[3]&0x80 != 0 && at >= 0 && at < 4
 }
 
 // visible reports whether the file still has the broken record. A running server may have removed or rewritten it, and a
