@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker/follow"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 // Mailboxes reads the seats' mail from MAIL's leader, and tells one life of
@@ -17,10 +19,19 @@ type Mailboxes struct {
 	Wakes  Store
 	store  Store
 	marker newestMarker
+	failed chan readPosition // one that Check has refused; see AwaitSwap
+}
+
+// A readPosition is how far a reader has come in a stream that it knew by that identity.
+type readPosition struct {
+	known events.StreamIdentity
+	upTo  uint64
 }
 
 // NewMailboxes returns the mailboxes of the store's fleet.
-func NewMailboxes(store Store) *Mailboxes { return &Mailboxes{store: store} }
+func NewMailboxes(store Store) *Mailboxes {
+	return &Mailboxes{store: store, failed: make(chan readPosition, 1)}
+}
 
 func (m *Mailboxes) stream() Stream { return m.store.Stream(events.StreamMail) }
 
@@ -84,7 +95,30 @@ func (m *Mailboxes) Waiting(ctx context.Context, box events.Mailbox) (map[string
 // Check fails with an *IdentityError when MAIL is not the stream in which a
 // reader at upTo knew that identity.
 func (m *Mailboxes) Check(ctx context.Context, known events.StreamIdentity, upTo uint64) error {
-	return CheckIdentity(ctx, m.store, events.StreamMail, known, upTo)
+	err := CheckIdentity(ctx, m.store, events.StreamMail, known, upTo)
+	if errors.Is(err, events.ErrSwapped) {
+		select {
+		case m.failed <- readPosition{known, upTo}:
+		default: // one is enough
+		}
+	}
+
+	return err
+}
+
+// AwaitSwap returns the *IdentityError of a Check that fails again after that time. It returns nil when ctx ends.
+func (m *Mailboxes) AwaitSwap(ctx context.Context, after time.Duration) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case at := <-m.failed:
+			retry.Sleep(ctx, after)
+			if err := CheckIdentity(ctx, m.store, events.StreamMail, at.known, at.upTo); errors.Is(err, events.ErrSwapped) {
+				return err
+			}
+		}
+	}
 }
 
 // Advance returns MAIL's identity for a reader that knew known, the zero value

@@ -101,6 +101,9 @@ func (n *Node) join(ctx context.Context) (err error) {
 	if err := insist(ctx, func(ctx context.Context) error { return n.roster.Start(ctx, n.Company) }); err != nil {
 		return err
 	}
+	if err := n.refuseLostMail(ctx); err != nil {
+		return err
+	}
 	n.bus, err = bus.New(bus.Config{
 		Over: n.Bus, Prefix: n.Config.Stream.Prefix, Self: n.self, Moments: n.logClock, Now: n.Now, Log: n.Log,
 	})
