@@ -17,7 +17,7 @@ type LocalServer interface {
 type LocalStore interface {
 	// StoreStopped reports whether the server refuses writes until it is started again.
 	StoreStopped() bool
-	// LossAccepted reports whether its operator has ever given up damaged records.
+	// LossAccepted reports whether it has ever given up damaged records.
 	LossAccepted() bool
 	// JournalDir returns the folder for the purge journals of the named stream, or "" if it keeps none.
 	JournalDir(stream string) string

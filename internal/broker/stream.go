@@ -129,7 +129,7 @@ type Store interface {
 	floors() *floors
 	// restoration is for RestorationOf.
 	restoration() Restoration
-	// lossAccepted reports whether the operator of a single server in this process has given up damaged records. A marker
+	// lossAccepted reports whether the server in this process has given up damaged records. A marker
 	// that is missing there was one of them, and does not show that the stream was swapped.
 	lossAccepted() bool
 

@@ -171,7 +171,7 @@ func (m *machine) openLog(ctx context.Context) error {
 			m.Log.Info("broker_cluster_joining", "cluster", k.Name, "listen", k.Listen, "servers", len(k.Routes), "needed", len(k.Routes)/2+1)
 		}
 		started, err := server.Start(ctx, m.serverConfig())
-		if errors.Is(err, server.ErrOtherLog) || errors.Is(err, server.ErrDamaged) || errors.Is(err, server.ErrNotAdmitted) {
+		if errors.Is(err, server.ErrOtherLog) || errors.Is(err, server.ErrDamaged) || errors.Is(err, server.ErrNotAdmitted) || errors.Is(err, server.ErrRemoved) {
 			return &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 		}
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/removed"
 	"github.com/seat-tenure/tenure/internal/fleet/replicas"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/lib/exitcode"
 	"github.com/seat-tenure/tenure/internal/node/admin"
 	"github.com/seat-tenure/tenure/internal/node/metrics"
 	"github.com/seat-tenure/tenure/projections"
@@ -48,6 +49,7 @@ func (n *Node) wireLogServers() module {
 	}
 	if n.server != nil && n.Config.Clustered() {
 		m.loops = append(m.loops, func(ctx context.Context) error { return removed.DismissVoters(ctx, n.server, n.Store, n.Log) })
+		m.awaitStop = n.awaitServerRemoval
 	}
 	if n.gathersLeaders() {
 		m.loops = append(m.loops, func(ctx context.Context) error { return n.server.GatherLeaders(ctx, js) })
@@ -56,6 +58,14 @@ func (n *Node) wireLogServers() module {
 		m.loops = append(m.loops, servers.Run)
 	}
 	return m
+}
+
+func (n *Node) awaitServerRemoval(ctx context.Context) error {
+	if err := n.server.AwaitRemoval(ctx); err != nil {
+		return &exitcode.Error{Code: exitcode.BadConfig, Err: err}
+	}
+
+	return nil
 }
 
 func (n *Node) gathersLeaders() bool {

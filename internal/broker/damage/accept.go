@@ -25,11 +25,14 @@ func (s Store) LossID(all Findings) string {
 	return fmt.Sprintf("loss-%x", h.Sum(nil)[:4])
 }
 
-// Accept gives up what is damaged in the store of a single server that does not run. It removes the bytes that are no
+// Accept gives up what is damaged in the store of a server that does not run. It removes the bytes that are no
 // records, and keeps all records around them, which NATS would cut off.
 func (s Store) Accept(found Findings, now time.Time) error {
 	damaged := map[string]bool{} // folders
 	for _, f := range found {
+		if f.ofRaft() {
+			return fmt.Errorf("%s is a file of Raft, which cannot be given up; start the other servers, from which this one then copies, or restore a backup", f.File)
+		}
 		damaged[path.Dir(f.File)] = true
 	}
 	for _, dir := range s.glob(streamDirs) {

@@ -15,11 +15,19 @@ type block struct {
 
 	followed    bool   // a record follows the first flaw
 	lowestAfter uint64 // of the messages that follow it; 0 if none does
+
+	flaws []string // see flawOf
 }
 
 func readBlock(b []byte, f format) block {
 	k := block{size: len(b)}
+	end := 0 // of the last record
 	walk(b, f, func(at int, r record) {
+		if at > end {
+			k.flaws = append(k.flaws, flawOf(b[end:at]))
+		}
+		end = at + r.size
+
 		if at == k.good {
 			k.good += r.size
 			k.highest = max(k.highest, r.seq)
@@ -35,6 +43,9 @@ func readBlock(b []byte, f format) block {
 			k.lowestAfter = lower(k.lowestAfter, r.seq)
 		}
 	})
+	if end < len(b) {
+		k.flaws = append(k.flaws, flawOf(b[end:]))
+	}
 
 	return k
 }

@@ -53,10 +53,9 @@ type format struct {
 
 // blockOf returns the file and the format of a block of the log in dir.
 func blockOf(dir string, n int) (file string, _ format) {
-	raft, _ := path.Match(groupDirs, dir) // it fails only for a bad pattern
 	sum := newChecksum(fmt.Sprintf("%s-%d", path.Base(dir), n))
 
-	return fmt.Sprintf("%s/msgs/%d.blk", dir, n), format{sum: sum, noSubject: raft}
+	return fmt.Sprintf("%s/msgs/%d.blk", dir, n), format{sum: sum, noSubject: isRaft(dir)}
 }
 
 // compressed reports whether NATS has compressed a block, whose records then cannot be read. No stream of a fleet asks for

@@ -63,7 +63,9 @@ func (s Store) falseAlarm(noted Finding) (is bool) {
 }
 
 // Forget removes what is noted of the files as they are. It must precede every start of NATS.
-func (s Store) Forget() error { return errors.Join(remove(s.file(damagedFile)), s.Unseal()) }
+func (s Store) Forget() error {
+	return errors.Join(remove(s.file(damagedFile)), remove(s.file(sharedFile)), s.Unseal())
+}
 
 // A Record says when a store was found damaged, and how.
 type Record struct {

@@ -64,12 +64,21 @@ func (s Store) Streams() (names []string) {
 type Finding struct {
 	File string // below NATS's folder
 	What string
+	// Flaws names all that is wrong with it, in words that do not depend on the server. See Findings.Include.
+	Flaws []string `json:",omitempty"`
 
 	atEnd bool // a write that is under way looks the same
 }
 
 // log returns the folder of the stream or Raft group that has the file.
 func (f Finding) log() string { return path.Dir(path.Dir(f.File)) }
+
+func (f Finding) ofRaft() bool { return isRaft(f.log()) }
+
+func isRaft(dir string) bool {
+	is, _ := path.Match(groupDirs, dir) // it fails only for a bad pattern
+	return is
+}
 
 // Findings are all that one check has found.
 type Findings []Finding
@@ -124,10 +133,14 @@ const (
 
 // Scrub returns what is damaged in the store of a running server. It reads the wanted streams with their Raft groups,
 // at so many bytes a second, or at once if that is 0. It stops at the first finding that it has made twice: NATS
-// changes the files meanwhile. The name of the cluster's own group is "".
+// changes the files meanwhile. It passes over what is Shared. The name of the cluster's own group is "".
 func (s Store) Scrub(ctx context.Context, wants func(stream string) bool, bytesPerSecond int) (Findings, error) {
 	first := scan{store: s, strict: true, wants: wants, rate: bytesPerSecond}
 	first.confirm = func(f Finding) (bool, error) {
+		if s.Shared().Include(f) {
+			return false, nil
+		}
+
 		pause := confirmAfter
 		if f.atEnd {
 			pause = confirmEndAfter
@@ -139,7 +152,7 @@ func (s Store) Scrub(ctx context.Context, wants func(stream string) bool, bytesP
 		second := scan{store: s, strict: true, wants: wants, only: f.File}
 		again, err := second.run(ctx)
 
-		return len(again) > 0 && again[0].What == f.What, err
+		return len(again) > 0 && again[0].What == f.What && !s.Shared().Include(again[0]), err
 	}
 
 	return first.run(ctx)
@@ -153,7 +166,7 @@ type scan struct {
 	store  Store
 	strict bool // see standard
 	wants  func(stream string) bool
-	only   string // the one file to judge; "" for all
+	only   string // what the names of the files to judge begin with
 	rate   int    // bytes a second; 0 for no limit
 	// confirm, unless nil, decides whether a finding counts. The scan then ends with the first that does.
 	confirm func(Finding) (bool, error)
@@ -243,7 +256,7 @@ func (c *scan) snapshots(dir string) (last uint64, _ error) {
 		if whole {
 			continue
 		}
-		if err := c.report(Finding{File: file, What: "wrong checksum"}); err != nil {
+		if err := c.report(Finding{File: file, What: "wrong checksum", Flaws: []string{path.Base(file)}}); err != nil {
 			return 0, err
 		}
 	}
@@ -268,7 +281,8 @@ func (s Store) blockNumbers(dir string) (numbers []int) {
 func (c *scan) blocks(ctx context.Context, dir string, s standard) error {
 	numbers := c.store.blockNumbers(dir)
 	if len(numbers) == 0 && s.needsBlock() {
-		return c.report(Finding{File: dir + "/msgs/index.db", What: "all blocks that it names have vanished"})
+		const what = "all blocks that it names have vanished"
+		return c.report(Finding{File: dir + "/msgs/index.db", What: what, Flaws: []string{what}})
 	}
 
 	var lowestLater uint64
@@ -290,7 +304,10 @@ func (c *scan) blocks(ctx context.Context, dir string, s standard) error {
 		p := place{newest: i == 0, lowestLater: lowestLater}
 		lowestLater = lower(lowestLater, k.lowest)
 		if what := s.judge(k, p); what != "" {
-			if err := c.report(Finding{File: file, What: what, atEnd: p.newest && !k.followed}); err != nil {
+			if len(k.flaws) == 0 { // it ends too early
+				k.flaws = []string{what}
+			}
+			if err := c.report(Finding{File: file, What: what, Flaws: k.flaws, atEnd: p.newest && !k.followed}); err != nil {
 				return err
 			}
 		}
@@ -303,7 +320,7 @@ func (c *scan) blocks(ctx context.Context, dir string, s standard) error {
 	return nil
 }
 
-func (c *scan) skips(file string) bool { return c.only != "" && file != c.only }
+func (c *scan) skips(file string) bool { return !strings.HasPrefix(file, c.only) }
 
 func (c *scan) pace(ctx context.Context, read int) error {
 	if c.rate > 0 {

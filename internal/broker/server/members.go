@@ -160,7 +160,7 @@ func Removable(members []Member, name string, replicas int) (Member, error) {
 }
 
 // RemoveMember removes a server from the cluster, which then moves its replicas to another. After events.ErrUnknown the
-// removal may still take effect.
+// removal may still take effect. Only a certain one is put on the roll, since the cluster may otherwise need that server.
 func (s *Server) RemoveMember(ctx context.Context, m Member) error {
 	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
 	defer cancel()
@@ -168,6 +168,9 @@ func (s *Server) RemoveMember(ctx context.Context, m Member) error {
 		// An answer may be lost in an election, so the list of members decides.
 		failed := s.askAsSystem(ctx, natsserver.JSApiRemoveServer, natsserver.JSApiMetaServerRemoveRequest{Peer: m.ID})
 		if members, err := s.knownMembers(); err == nil && findMember(members, m.ID) < 0 {
+			s.panel.change(func() { s.panel.own.Roll = s.panel.own.Roll.Remove(m.ID, time.Now().UTC()) })
+			s.keepRoll()
+
 			return nil
 		}
 		if !retry.Sleep(ctx, askAgain) {

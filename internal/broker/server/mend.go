@@ -43,25 +43,26 @@ func (c Config) checkStore(ctx context.Context) (crashed bool, _ error) {
 	}
 
 	c.Log.Error("broker_store_damaged", "server", c.Name, "what", found.String(), "do", damagedDo)
+	id := store.LossID(found)
 	switch {
-	case c.Cluster == nil && c.AcceptDamage == store.LossID(found):
+	case slices.Contains(strings.Split(c.AcceptDamage, ","), id), store.OnlyShared(found):
 		c.Log.Warn("broker_damage_accepted", "what", found.String(), "do", "run `tenure audit`, and look for mail_gone in this log")
 		return true, store.Accept(found, time.Now().UTC())
 	case c.Cluster == nil:
 		return false, fmt.Errorf("%w, and there is no other (%s). Restore a backup; or copy %s to a safe place, and give up the damaged records with --stream-accept-damage %s",
-			ErrDamaged, found, c.StoreDir, store.LossID(found))
+			ErrDamaged, found, c.StoreDir, id)
 	case c.Cluster.Join != JoinWhenSafe:
 		return false, fmt.Errorf("%w (%s); move %s aside", ErrDamaged, found, c.StoreDir)
 	}
 
-	return false, c.mend(ctx, found, sealed)
+	return false, c.mend(ctx, found, sealed, id)
 }
 
 const damagedDo = "check this machine's disk. A server of a cluster copies the event log anew if the others have all of it"
 
 // mend leaves the store empty, so that the server copies it from the others. Until that is safe, the server is a scout:
 // it keeps its files, has no vote, and tells the others why.
-func (c Config) mend(ctx context.Context, found damage.Findings, sealed bool) error {
+func (c Config) mend(ctx context.Context, found damage.Findings, sealed bool, lossID string) error {
 	store := damage.Store(c.StoreDir)
 	c.Listen = "" // it has nothing to serve
 	scout, err := c.start(ctx, true)
@@ -79,12 +80,13 @@ func (c Config) mend(ctx context.Context, found damage.Findings, sealed bool) er
 		_ = talk.Wait() // without it, awaitCopies hears nobody and says so
 	}()
 
+	orAccept := fmt.Sprintf("If every server is damaged, copy %s to a safe place, and give up the damaged records with --stream-accept-damage %s", c.StoreDir, lossID)
 	if err := worthMending(store, sealed, time.Now()); err != nil {
 		retry.Sleep(ctx, 3*statusEvery) // for the others to hear of it
-		return fmt.Errorf("%w (%s), and stays untouched: %w", ErrDamaged, found, err)
+		return fmt.Errorf("%w (%s), and stays untouched: %w. %s", ErrDamaged, found, err, orAccept)
 	}
-	if err := scout.awaitCopies(ctx, store.Streams()); err != nil {
-		return fmt.Errorf("%s (%s), and stays untouched: %w", ErrDamaged.Error(), found, err) // not ErrDamaged, since a restart may help
+	if err := scout.awaitCopies(ctx, store.Streams(), orAccept); err != nil {
+		return fmt.Errorf("%s (%s), and stays untouched: %w. %s", ErrDamaged.Error(), found, err, orAccept) // not ErrDamaged, since a restart may help
 	}
 
 	if err := store.SetAside(damage.Record{At: time.Now().UTC(), What: found.String()}); err != nil {
@@ -119,8 +121,8 @@ func worthMending(store damage.Store, sealed bool, now time.Time) error {
 }
 
 // awaitCopies returns once other servers have all of these streams, and have found their own files whole: a server that
-// catches up is not told of a record that its leader cannot read.
-func (s *Server) awaitCopies(ctx context.Context, streams []string) error {
+// catches up is not told of a record that its leader cannot read. otherwise is the operator's last resort.
+func (s *Server) awaitCopies(ctx context.Context, streams []string, otherwise string) error {
 	ctx, cancel := context.WithTimeout(ctx, mendFor)
 	defer cancel()
 
@@ -148,7 +150,7 @@ func (s *Server) awaitCopies(ctx context.Context, streams []string) error {
 		}
 
 		if why != nil && time.Now().After(told) {
-			s.log.log.Error("broker_mend_waits", "server", s.Name(), "why", why, "do", "what why says; until then, the damaged copy stays untouched and out of the cluster")
+			s.log.log.Error("broker_mend_waits", "server", s.Name(), "why", why, "do", "what why says; until then, the damaged copy stays untouched and out of the cluster. "+otherwise)
 			told = time.Now().Add(time.Minute)
 		}
 	}

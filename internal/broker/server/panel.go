@@ -81,7 +81,10 @@ func (s *Server) talk(ctx context.Context) error {
 	_, err = nc.Subscribe(statusSubject, func(m *nats.Msg) {
 		var status vitals.Status
 		if json.Unmarshal(m.Data, &status) == nil && status.Server != s.Name() {
-			s.panel.change(func() { s.panel.heard[status.Server] = vitals.Report{Status: status, At: time.Now()} })
+			s.panel.change(func() {
+				s.panel.heard[status.Server] = vitals.Report{Status: status, At: time.Now()}
+				s.panel.own.Roll = s.panel.own.Roll.Merge(status.Roll)
+			})
 		}
 	})
 	if err != nil {
@@ -160,15 +163,30 @@ func (s *Server) runOf(name string) string {
 	return ""
 }
 
-// serveInspections answers inspect, one request at a time, until ctx ends.
+// serveInspections answers inspect until ctx ends.
 func (s *Server) serveInspections(ctx context.Context) error {
+	return s.serve(ctx, inspectSubject, func(why []byte) ([]byte, error) {
+		status, err := s.inspectSelf(ctx, inspection(why))
+		if err != nil {
+			return nil, err
+		}
+		if inspection(why) == forCopy && !status.Has(vitals.Damaged) {
+			s.compactRaftLogs(ctx)
+		}
+
+		return json.Marshal(status)
+	})
+}
+
+// serve answers the requests of one kind to this server, one at a time, until ctx ends. An error is sent as its text.
+func (s *Server) serve(ctx context.Context, subject string, answer func(request []byte) ([]byte, error)) error {
 	nc, err := s.connectAsSystem()
 	if err != nil {
 		return err
 	}
 	defer nc.Close()
 
-	requests, err := nc.SubscribeSync(inspectSubject + broker.ServerID(s.Name()))
+	requests, err := nc.SubscribeSync(subject + broker.ServerID(s.Name()))
 	if err != nil {
 		return err
 	}
@@ -179,15 +197,7 @@ func (s *Server) serveInspections(ctx context.Context) error {
 			return err
 		}
 
-		status, err := s.inspectSelf(ctx, inspection(msg.Data))
-		if err == nil && inspection(msg.Data) == forCopy && !status.Has(vitals.Damaged) {
-			s.compactRaftLogs(ctx)
-		}
-
-		var reply []byte
-		if err == nil {
-			reply, err = json.Marshal(status)
-		}
+		reply, err := answer(msg.Data)
 		if err != nil {
 			reply = []byte(err.Error())
 		}

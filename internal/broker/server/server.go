@@ -72,7 +72,8 @@ type Config struct {
 	NoSync bool
 	// RequireSecret closes Listen to anonymous senders of mail.
 	RequireSecret bool
-	// AcceptDamage lets a single server give up the damaged records that Start has reported under this id.
+	// AcceptDamage lets the server give up the damaged records that Start has reported under one of these ids. Commas part
+	// them, so that all servers can have the same settings.
 	AcceptDamage string
 	// MaxStore is how many bytes the log may take; 0 for three quarters of what is free at the start.
 	MaxStore int64
@@ -113,6 +114,7 @@ type Server struct {
 	panel     *panel
 	condemned sync.Once
 	retired   chan struct{} // see AwaitDamage
+	noting    sync.Mutex    // held while the roll or the shared findings are written
 
 	inspecting     sync.Mutex // guards inspectedUntil
 	inspectedUntil time.Time  // up to then, the last scan of inspectSelf serves audits
@@ -128,9 +130,16 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 	if _, err := cfg.options(); err != nil {
 		return nil, err
 	}
+
+	if readRoll(cfg.StoreDir)[broker.ServerID(cfg.Name)].Removed {
+		return nil, errRemoved
+	}
 	member, err := cfg.claimStore()
 	if err == nil && !member && cfg.Cluster != nil && cfg.Cluster.Join != JoinAtOnce {
 		err = cfg.awaitJoin(ctx)
+	}
+	if err == nil && cfg.Cluster != nil {
+		err = cfg.enroll(member)
 	}
 	if err != nil {
 		return nil, err
@@ -187,7 +196,7 @@ func (c Config) start(ctx context.Context, scout bool) (*Server, error) {
 	}
 	s.store = damage.Store(c.StoreDir)
 	s.retired = make(chan struct{})
-	s.panel = &panel{own: vitals.Status{Server: c.Name, Run: ns.ID()}, heard: vitals.Heard{}}
+	s.panel = &panel{own: vitals.Status{Server: c.Name, Run: ns.ID(), Roll: readRoll(c.StoreDir)}, heard: vitals.Heard{}}
 
 	if opts.TLSConfig != nil {
 		s.scheme = "tls://"

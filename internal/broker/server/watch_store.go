@@ -44,7 +44,7 @@ func (s *Server) Watch(ctx context.Context, subjects events.Subjects) error {
 	g.Go(func() error { return s.scrub(ctx, isRest, scrubRestRate, scrubRestPause) })
 	loops := []func(context.Context) error{s.measureFlushes, s.watchDisk}
 	if s.servers > 1 {
-		loops = append(loops, s.talk, s.serveInspections, s.compare, s.watchLink)
+		loops = append(loops, s.talk, s.serveInspections, s.serveFlaws, s.compare, s.watchLink)
 	}
 	for _, loop := range loops {
 		g.Go(func() error { return loop(ctx) })
@@ -96,15 +96,21 @@ func (s *Server) scrub(ctx context.Context, wants func(stream string) bool, rate
 }
 
 func (s *Server) scan(ctx context.Context, wants func(stream string) bool, rate int) error {
-	found, err := s.store.Scrub(ctx, wants, rate)
-	if err != nil {
-		return err
-	}
-	if len(found) > 0 && !s.StoreStopped() { // a full disk tears a write, and has an alarm of its own
+	for {
+		found, err := s.store.Scrub(ctx, wants, rate)
+		if err != nil || len(found) == 0 || s.StoreStopped() { // a full disk tears a write, and has an alarm of its own
+			return err
+		}
+		if s.share(ctx, found[0]) {
+			continue // it has stopped at that finding
+		}
+		if ctx.Err() != nil { // so the others have not answered
+			return context.Cause(ctx)
+		}
 		s.condemn(ctx, found)
-	}
 
-	return nil
+		return nil
+	}
 }
 
 // inspectSelf scans all files at once. Any reader of the API can ask for that, so audits spend at most a tenth of the time on it.
@@ -161,7 +167,7 @@ func (s *Server) Inspect(ctx context.Context) ([]vitals.Status, error) {
 		return all, err
 	}
 
-	if loss, ever := s.store.Accepted(); ever {
+	if loss, ever := s.store.Accepted(); ever && s.servers == 1 {
 		text := fmt.Sprintf("lost records, which its operator accepted at %s (%s)", loss.At.Format(time.RFC3339), loss.What)
 		all[0] = all[0].With(vitals.Damaged, text)
 	}
@@ -183,7 +189,17 @@ func (s *Server) compare(ctx context.Context) error {
 	}
 
 	for retry.Sleep(ctx, statusEvery) {
+		shared := s.store.Shared()
+		s.report(vitals.Shared, sharedText(shared))
+
 		marks := s.marks()
+		for stream, mark := range marks {
+			if shared.Concern(stream) { // it counts messages that a server has given up at its restart
+				mark.Index = 0
+				marks[stream] = mark
+			}
+		}
+
 		rotation := s.rotation()
 		s.panel.change(func() {
 			s.panel.own.Rotation = rotation

@@ -11,7 +11,7 @@ import (
 type Mark struct {
 	Group string `json:"group"` // of Raft; a stream that is made anew has another
 	// Index is the position in Raft's log up to which the copy has applied everything, and nothing beyond. It is 0 if the
-	// copy was changing.
+	// copy was changing, or is not to be compared.
 	Index uint64 `json:"index,omitempty"`
 	// First is set only for a stream whose messages expire, which each server does by its own clock.
 	First    uint64 `json:"first,omitempty"`

@@ -19,15 +19,16 @@ type Kind string
 
 // The kinds.
 const (
-	Damaged  Kind = "damaged"   // it has left the cluster, or is about to
-	Mended   Kind = "mended"    // its store was set aside a moment ago, and is copied anew
-	Differs  Kind = "differs"   // from all others, and nobody can tell which copy is right
-	SlowDisk Kind = "slow_disk" // whether or not the others are faster
-	Flapping Kind = "flapping"  // it keeps losing the others
+	Damaged  Kind = "damaged"       // it has left the cluster, or is about to
+	Shared   Kind = "shared_damage" // all servers have it, so it stays
+	Mended   Kind = "mended"        // its store was set aside a moment ago, and is copied anew
+	Differs  Kind = "differs"       // from all others, and nobody can tell which copy is right
+	SlowDisk Kind = "slow_disk"     // whether or not the others are faster
+	Flapping Kind = "flapping"      // it keeps losing the others
 )
 
 // Kinds lists them, the worst first.
-var Kinds = []Kind{Damaged, Mended, Differs, SlowDisk, Flapping}
+var Kinds = []Kind{Damaged, Shared, Mended, Differs, SlowDisk, Flapping}
 
 // FirstStep is the Rotation of a server that accepts the next secret. Servers of other releases compare it, so its words must stay.
 const FirstStep = "is at step 1 of rotating the secret"
@@ -45,6 +46,8 @@ type Status struct {
 	Lacks string `json:"lacks,omitempty"`
 	// Rotation is a sentence like those of Problems, while the server accepts a second secret. It raises no alarm.
 	Rotation string `json:"rotation,omitempty"`
+	// Roll is all that it has heard of servers that joined or were removed.
+	Roll Roll `json:"roll,omitempty"`
 	// Problems have a sentence each, whose subject is the server. They have nothing that a customer wrote.
 	Problems map[Kind]string `json:"problems,omitempty"`
 }

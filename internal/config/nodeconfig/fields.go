@@ -33,7 +33,7 @@ var everyField = []field{
 	{path: "stream.prefix", at: func(c *Config) any { return &c.Stream.Prefix }, usage: "first token of every subject"},
 	{path: "stream.listen", at: func(c *Config) any { return &c.Stream.Listen }, usage: "host:port of the embedded server, for clients; empty for none"},
 	{path: "stream.require_secret", at: func(c *Config) any { return &c.Stream.RequireSecret }, usage: "refuse clients without the cluster's secret, who could otherwise send mail"},
-	{path: "stream.accept_damage", at: func(c *Config) any { return &c.Stream.AcceptDamage }, usage: "give up the damaged records that a single server has reported under this id"},
+	{path: "stream.accept_damage", at: func(c *Config) any { return &c.Stream.AcceptDamage }, usage: "give up the damaged records that this node's server has reported under this id, or one of several with commas"},
 	{path: "stream.replicas", at: func(c *Config) any { return &c.Stream.Replicas }, usage: "copies of each stream: 1, 3 or 5"},
 	{path: "stream.cluster.name", at: func(c *Config) any { return &c.Stream.Cluster.Name }, usage: "name of the embedded cluster"},
 	{path: "stream.cluster.listen", at: func(c *Config) any { return &c.Stream.Cluster.Listen }, usage: "host:port for the cluster's other servers"},

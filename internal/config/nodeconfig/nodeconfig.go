@@ -70,7 +70,7 @@ type StreamSection struct {
 	TLS         StreamTLSSection
 
 	RequireSecret bool // Listen admits no anonymous senders of mail
-	// AcceptDamage is the id of the damage that a single server may give up.
+	// AcceptDamage has the ids of the damage that the server may give up, with commas between them.
 	AcceptDamage string
 }
 

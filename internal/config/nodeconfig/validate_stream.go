@@ -34,9 +34,6 @@ func (k *check) stream() {
 		if s.Replicas > 1 && !k.c.Clustered() {
 			k.refuse("stream.replicas", fmt.Sprintf("%d copies on one embedded server", s.Replicas), "write 1, or stream.cluster with 3 or 5 routes", "stream.type", "stream.cluster.routes")
 		}
-		if s.AcceptDamage != "" && k.c.Clustered() {
-			k.refuse("stream.accept_damage", "is only for a single server", "remove it; a server of a cluster copies the event log from the others", "stream.cluster.routes")
-		}
 	case StreamExternal:
 		k.unused("stream.accept_damage", s.AcceptDamage != "", "an embedded stream")
 		k.unused("stream.listen", s.Listen != "", "an embedded stream")
