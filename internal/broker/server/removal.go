@@ -84,15 +84,25 @@ func (s *Server) AwaitRemoval(ctx context.Context) error {
 	for retry.Sleep(ctx, statusEvery) {
 		removed := s.WasRemoved(id)
 		s.keepRoll()
-		if !removed {
-			continue
+		if removed {
+			s.resign(ctx, id)
+			return errRemoved
 		}
-
-		// The others dismiss it once it has stopped. But if one of them is down, they need its vote for that.
-		_ = s.askAsSystem(ctx, natsserver.JSApiRemoveServer, natsserver.JSApiMetaServerRemoveRequest{Peer: id})
-
-		return errRemoved
 	}
 
 	return nil
+}
+
+// resign gives up this server's vote. The others would dismiss it once it has stopped, but if one of them is down, they need
+// its vote for that.
+func (s *Server) resign(ctx context.Context, id string) {
+	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
+	defer cancel()
+
+	for {
+		err := s.askAsSystem(ctx, natsserver.JSApiRemoveServer, natsserver.JSApiMetaServerRemoveRequest{Peer: id})
+		if err == nil || natsserver.IsNatsErr(err, natsserver.JSClusterServerNotMemberErr) || !retry.Sleep(ctx, askAgain) {
+			return
+		}
+	}
 }
