@@ -61,6 +61,9 @@ func TestNodeThatHasLostMailDoesNotGoOn(t *testing.T) {
 				if ran < c.least || (c.within > 0 && ran > c.within) {
 					t.Fatalf("it ran for %v, and ended with %v:\n%s", ran, err, n.Log)
 				}
+				if c.least == 0 && n.Up() != nil {
+					t.Error("it has begun to serve, and so may have accepted mail")
+				}
 				if c.within == 0 {
 					return
 				}
