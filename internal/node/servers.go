@@ -68,16 +68,7 @@ func (n *Node) checkServer(ctx context.Context, role company.Role, s company.Too
 	}
 
 	program := subprocess.Program{Command: s.Command, User: user, Limits: subprocess.Limits(role.Limits)}
-	seat := n.isolation().Role(role)
-	isolated, err := seat.Isolates(s.Command, user)
-	if err != nil {
-		return fmt.Errorf("%s: %w", s.Command[0], err)
-	}
-	if isolated {
-		program.Confined = seat.Confine(isolation.Program{Command: s.Command})
-	}
-
-	if err := program.Check(); err != nil {
+	if err := n.isolation().Role(role).Check(program, isolation.Program{}); err != nil {
 		return fmt.Errorf("%s: %w", s.Command[0], err)
 	}
 
@@ -151,9 +142,9 @@ func (a agents) placeServer(role company.Role, s company.ToolServer, user *subpr
 		spec.Command = append(spec.Command, at.Replace(arg))
 	}
 	if isolated {
-		spec.Env = append(isolation.ServerVariables(), spec.Env...)
+		spec.Env = append(seat.ServerVariables(), spec.Env...)
 		spec.Own = place.Own
-		seat.LinkShown(place.Home.Home, nil)
+		seat.LinkShown(place.Home.Home)
 		program := isolation.Program{Command: spec.Command, Own: place.Own}
 		spec.Confine = func() *subprocess.Confinement { return seat.Confine(program) }
 	}

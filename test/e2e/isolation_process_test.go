@@ -92,7 +92,7 @@ roles:
 	if now, _ := os.ReadFile(top + "/fleet/node-0/company.yaml"); string(now) != doc {
 		t.Error("the company file has changed")
 	}
-	for risk, want := range map[string]int{"seat=plain key=confine": 0, "seat=inside key=dir": 1} {
+	for risk, want := range map[string]int{"key=confine": 0, "seat=inside key=dir": 1} {
 		if n := p.Log.Count("msg=isolation_incomplete .*" + risk); n != want {
 			t.Errorf("%s is logged %d times, want %d", risk, n, want)
 		}

@@ -108,7 +108,6 @@ func keep(ctx context.Context, dir string) int {
 	}
 	_ = json.NewEncoder(os.Stdout).Encode("") // the job goes on if the node has died
 	ended := k.wait(ctx, command)
-	_ = k.endLoan() // the job's result does not depend on it
 	status := k.counted(k.sanitize(k.collect(dir, ended)))
 	if k.releaseCache != nil { // before the node learns of the end
 		k.releaseCache()
@@ -184,6 +183,9 @@ func (k *keeper) wait(ctx context.Context, command *subprocess.Child) Status {
 	if k.model != nil {
 		k.model.Close(answerGrace)
 		k.steps.close()
+	}
+	if err := k.endLoan(); err != nil {
+		fmt.Fprintln(k.refusals, "tenure:", err)
 	}
 
 	exit := command.Exit()

@@ -37,20 +37,17 @@ func user(spec events.SandboxSpec) (*subprocess.User, error) {
 func Check(ctx context.Context, spec events.SandboxSpec, secrets Secrets, seat isolation.Seat) error {
 	_, noSecret := secrets.expand(ctx, spec)
 	as, noUser := user(spec)
-	program := subprocess.Program{Command: spec.Provider, User: as}
-	var isolated bool
-	var noIsolation error
-	if spec.Local() {
-		program = subprocess.Program{Command: spec.Command, User: as, Limits: limits(spec)}
-		isolated, noIsolation = seat.Isolates(spec.Command, as)
-	}
-	if isolated {
-		program.Confined = seat.Confine(isolation.Program{Command: spec.Command, Mounts: isolation.Mounts(spec.Command)})
-	}
-	if isolated && spec.Network != nil {
+	program := subprocess.Program{Command: spec.Command, User: as, Limits: limits(spec)}
+	if spec.Network != nil {
 		program.Network = &subprocess.Network{}
 	}
-	if err := errors.Join(noSecret, noUser, noIsolation, program.Check()); err != nil {
+	if !spec.Local() { // a provider is the operator's own program
+		program = subprocess.Program{Command: spec.Provider, User: as}
+		seat = isolation.Seat{}
+	}
+
+	noStart := seat.Check(program, isolation.Program{Mounts: isolation.Mounts(spec.Command)})
+	if err := errors.Join(noSecret, noUser, noStart); err != nil {
 		return fmt.Errorf("the sandbox's %s cannot run here: %w", program.Command[0], err)
 	}
 	return nil
@@ -134,7 +131,7 @@ func (p *launchPlan) confine(seat isolation.Seat) error {
 	}
 	p.Env = append(borrowed, p.Env...)
 
-	seat.LinkShown(p.Home.Home, spec.Read)
+	seat.LinkShown(p.Home.Home)
 	program.Own = p.Home.All()
 	program.Read = spec.Read
 	program.Published = spec.Repository != nil || spec.Strict

@@ -19,7 +19,8 @@ var (
 const FileAdvice = "the program is isolated: if it must read a file that the node hides, add that path to confine.show in the node file " +
 	"(tenure dev: --confine-show); " + whereToWrite
 
-const whereToWrite = "it can write temporary files to $TMPDIR, and lasting ones only if the role has a dir or the runner has session: conversation"
+const whereToWrite = "it can write temporary files to $TMPDIR, and lasting ones only if the role has a dir or the runner has session: conversation " +
+	"(an MCP server: to its HOME or ${seat:dir})"
 
 const variableAdvice = "the program is isolated, and gets few of the node's variables: pass others with the role's env and secrets; " +
 	"it sees a private .env only if confine.show names it"

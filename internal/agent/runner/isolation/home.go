@@ -152,16 +152,10 @@ func withImports(path string, changeable []string) []string {
 	return slices.DeleteFunc(paths, func(path string) bool { return !exists(path) })
 }
 
-// LinkShown puts into a program's HOME a link to each path of confine.show and read that lies in the user's home folder,
-// so that ~/.config/bot means to the program what it means to the user. What is there already stays.
-func (s Seat) LinkShown(home string, read []string) {
-	if s.node == nil || s.hasUser { // the folders on the way would be the node's, not that user's
-		return
-	}
-
-	here := thisUser()
-	paths := append(absolute(s.node.Config.Confine.Show), here.expand(read)...)
-	if len(paths) == 0 {
+// LinkShown puts into a program's HOME a link to each path of confine.show that lies in the user's home folder, so that
+// ~/.config/bot means to the program what it means to the user. What is there already stays, unless it is an empty folder.
+func (s Seat) LinkShown(home string) {
+	if s.node == nil || s.hasUser || len(s.node.Config.Confine.Show) == 0 { // with a user, the folders on the way would be the node's
 		return
 	}
 
@@ -171,9 +165,14 @@ func (s Seat) LinkShown(home string, read []string) {
 	}
 	defer func() { _ = root.Close() }()
 
-	for _, path := range paths {
-		if name, err := filepath.Rel(here.home, path); err == nil && filepath.IsLocal(name) && root.MkdirAll(filepath.Dir(name), 0o700) == nil {
-			_ = root.Symlink(path, name)
+	for _, path := range absolute(s.node.Config.Confine.Show) {
+		name, err := filepath.Rel(thisUser().home, path)
+		if err != nil || !filepath.IsLocal(name) || root.MkdirAll(filepath.Dir(name), 0o700) != nil {
+			continue
 		}
+		if info, err := root.Lstat(name); err == nil && info.IsDir() {
+			_ = root.Remove(name)
+		}
+		_ = root.Symlink(path, name)
 	}
 }

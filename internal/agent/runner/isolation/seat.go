@@ -25,6 +25,7 @@ type Node struct {
 type Seat struct {
 	node   *Node
 	handle string
+	dir    string // the role's
 	// always: the role itself asks for isolation, so no node can make an exception.
 	always bool
 	// apart: the role has `user` or `confine`, so its programs borrow nothing from the node's user.
@@ -35,18 +36,19 @@ type Seat struct {
 
 // Role returns what decides for the agent and the servers of a role.
 func (n Node) Role(r company.Role) Seat {
-	return Seat{node: &n, handle: r.Handle, always: r.Confine || r.Network != nil, apart: r.Confine || r.User != "", hasUser: r.User != ""}
+	return Seat{node: &n, handle: r.Handle, dir: r.Dir, always: r.Confine || r.Network != nil, apart: r.Confine || r.User != "", hasUser: r.User != ""}
 }
 
 // Sandbox returns what decides for a seat's local sandbox. One that gets its model or repository through the node has no
 // use for the user's login, and must not have it.
 func (n Node) Sandbox(handle string, s events.SandboxSpec) Seat {
 	proxied := s.Model != nil || s.Repository != nil
+	role, _ := n.Company().Role(handle) // it may have been removed
 
-	return Seat{node: &n, handle: handle, always: s.Confine || s.Network != nil, apart: s.Confine || s.User != "" || proxied, hasUser: s.User != ""}
+	return Seat{node: &n, handle: handle, dir: role.Dir, always: s.Confine || s.Network != nil, apart: s.Confine || s.User != "" || proxied, hasUser: s.User != ""}
 }
 
-// Apart reports whether the seat's programs get neither the login nor the variables of the node's user, and work in
+// Apart reports whether the seat's programs get neither the login nor the registries of the node's user, and work in
 // folders of their own.
 func (s Seat) Apart() bool { return s.apart }
 
@@ -68,6 +70,20 @@ func (s Seat) Isolates(command []string, user *subprocess.User) (bool, error) {
 	}
 
 	return false, fmt.Errorf("%w; %s", err, WaysOut)
+}
+
+// Check returns what keeps a program of the seat from starting on this node. p says what it sees if it is confined.
+func (s Seat) Check(program subprocess.Program, p Program) error {
+	isolated, err := s.Isolates(program.Command, program.User)
+	if err != nil {
+		return err
+	}
+	if isolated {
+		p.Command = program.Command
+		program.Confined = s.Confine(p)
+	}
+
+	return program.Check()
 }
 
 // WaysOut says how a node that cannot isolate programs can run them.
@@ -108,6 +124,9 @@ func (s Seat) Confine(p Program) *subprocess.Confinement {
 	changeable := n.changeable(dirs)
 	named := append(namedByCommand(p.Command, p.InWorkdir, changeable), namedByCommand(p.Also, false, changeable)...)
 	shown := slices.Concat(named, here.toolchains(changeable), here.expand(p.Read), absolute(n.Config.Confine.Show))
+	if !p.Published { // the agent may hand its servers and its sandbox a path in there
+		shown = append(shown, absolute([]string{s.dir})...)
+	}
 	slices.Sort(shown)
 	shown = slices.DeleteFunc(slices.Compact(shown), func(path string) bool { return !exists(path) || linkedIn(path, changeable) })
 
@@ -171,10 +190,6 @@ func hiddenBeside(cfg nodeconfig.Config, homes []string) []string {
 
 // othersDirs returns the roles' dirs that a program has no business in: it neither works there nor is shown them whole.
 func othersDirs(dirs []string, c *subprocess.Confinement) []string {
-	if len(dirs) == 0 {
-		return nil
-	}
-
 	own := resolvedAll(c.Own)
 	shown := resolvedAll(c.Shown)
 

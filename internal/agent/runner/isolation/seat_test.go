@@ -94,7 +94,7 @@ func TestWhatAProgramReadsBelowTheHomeFolder(t *testing.T) {
 	for name, c := range map[string]struct {
 		args, show, workdir, data string // ~ is the home folder
 		published                 bool
-		want                      string
+		dir, want                 string
 	}{
 		"nothing named":             {want: "project/prices"},
 		"a script":                  {args: "~/elsewhere/agent.py", want: "project/prices elsewhere/agent.py"},
@@ -107,6 +107,8 @@ func TestWhatAProgramReadsBelowTheHomeFolder(t *testing.T) {
 		"what a program planted":    {args: "~/work/planted.py ~/work/script", show: "~/work/planted.py", want: "project/prices"},
 		"confine.show":              {show: "~/extra backup.tar fleet/public data", want: "project/prices extra/prices project/backup.tar project/fleet/public"},
 		"another role's dir, shown": {show: "payroll", want: "project/prices project/payroll/salaries"},
+		"its own role's dir":        {dir: "/project/payroll", want: "project/prices project/payroll/salaries"},
+		"that, if it is published":  {dir: "/project/payroll", published: true},
 		"the data in home":          {data: "~", workdir: "~", args: "project/prices", show: "~/notes"},
 		"published":                 {published: true},
 		"started in home":           {workdir: "~", args: "elsewhere/agent.py", want: "elsewhere/agent.py"},
@@ -127,7 +129,7 @@ func TestWhatAProgramReadsBelowTheHomeFolder(t *testing.T) {
 					t.Chdir(workdir)
 				}
 				cfg := nodeconfig.Config{DataDir: words(cmp.Or(c.data, "~/project/data"))[0], Confine: nodeconfig.ConfineSection{Show: words(c.show)}}
-				seat := nodeWith(cfg, company.Role{Dir: home + "/work"}, company.Role{Dir: home + "/project/payroll"}).Role(company.Role{})
+				seat := nodeWith(cfg, company.Role{Dir: home + "/work"}, company.Role{Dir: home + "/project/payroll"}).Role(company.Role{Dir: home + c.dir})
 				confined := seat.Confine(isolation.Program{Command: append([]string{"sh"}, words(c.args)...), InWorkdir: true, Published: c.published})
 
 				got := run(t, confined, "cd "+home+"; cat "+strings.Join(files, " "), func() {})
@@ -257,8 +259,13 @@ func TestRegistriesArePassedOnWithoutTokens(t *testing.T) {
 	t.Setenv("UV_INDEX_URL", "https://secret@uv.example/simple?token=secret")
 
 	want := []string{"npm_config_registry=https://npm.example/r/", "PIP_INDEX_URL=https://pip.example/simple", "UV_DEFAULT_INDEX=https://uv.example/simple"}
-	if got := isolation.ServerVariables(); !slices.Equal(got, want) {
+	if got := (isolation.Seat{}).ServerVariables(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+
+	published := nodeWith(nodeconfig.Config{}).Sandbox("dev", events.SandboxSpec{Repository: &events.RepositorySpec{}})
+	if got := published.Variables(); len(got) > 0 { // the path of an address can be a token too
+		t.Errorf("a sandbox whose output is published gets %q", got)
 	}
 }
 

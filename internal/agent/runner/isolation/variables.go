@@ -9,7 +9,7 @@ import (
 )
 
 // Variables returns what a confined program of the seat gets of the node's user, beside the variables that any program
-// gets: where the toolchains are and, unless the role limits its network, the package registries.
+// gets: where the toolchains are and, unless the role limits its network or is Apart, the package registries.
 func (s Seat) Variables() (vars []string) {
 	if s.hasUser {
 		return nil
@@ -21,7 +21,7 @@ func (s Seat) Variables() (vars []string) {
 			vars = append(vars, v.name+"="+paths[0])
 		}
 	}
-	if !s.always {
+	if !s.always && !s.apart {
 		vars = append(vars, here.registries()...)
 	}
 
@@ -29,7 +29,7 @@ func (s Seat) Variables() (vars []string) {
 }
 
 // ServerVariables is Variables for an MCP server, which has the node's network whatever its role says.
-func ServerVariables() []string { return Seat{}.Variables() }
+func (s Seat) ServerVariables() []string { return Seat{hasUser: s.hasUser}.Variables() }
 
 // A registry is a variable that names one, and where else the user may have set it.
 type registry struct {
@@ -44,7 +44,7 @@ var registries = []registry{
 	{[]string{"UV_DEFAULT_INDEX", "UV_INDEX_URL"}, []string{"~/.config/uv/uv.toml"}, lazy.Regexp(`(?m)^\s*index-url\s*=\s*["']([^"']+)`)},
 }
 
-// registries returns the variables that name the user's package registries, without their tokens.
+// registries returns the variables that name the user's package registries, without user names, passwords and queries.
 func (a account) registries() (vars []string) {
 	for _, r := range registries {
 		if at, err := url.Parse(r.address(a)); err == nil && at.Host != "" {

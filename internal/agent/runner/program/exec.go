@@ -109,18 +109,11 @@ func (e Exec) check(ctx context.Context, command []string) error {
 	if e.Network != nil {
 		program.Network = &subprocess.Network{}
 	}
-	isolated, err := e.Isolation.Isolates(command, program.User)
-	if err != nil {
-		return &StartError{e.String(), err}
-	}
-	if e.owned {
-		e.agent.Layout = session.LayoutOf(command)
-	}
-	if isolated {
-		e.own = []string{e.Dir, e.Folder.Lasting(program.User).Work}
-		program.Confined = e.confinement(command)
-	}
-	if err := program.Check(); err != nil {
+
+	e.own = []string{e.Dir, e.Folder.Lasting(program.User).Work}
+	sees := e.sees(command)
+	sees.Mounts = e.owned && isolation.Mounts(command)
+	if err := e.Isolation.Check(program, sees); err != nil {
 		return &StartError{e.String(), err}
 	}
 
@@ -186,7 +179,7 @@ func (e Exec) startWith(ctx context.Context, req runner.Request, stderr func(lin
 		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Hide: subprocess.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, Edges: true, MaxLine: e.maxLine, Expected: true,
 	}
 	if e.isolated {
-		program.Confined = e.confinement(e.Program)
+		program.Confined = e.Isolation.Confine(e.sees(e.Program))
 	}
 	if err := e.connect(ctx, &program, req, refused); err != nil {
 		return nil, &StartError{e.String(), err}

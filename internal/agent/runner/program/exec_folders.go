@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/agent/runner"
-	"github.com/seat-tenure/tenure/internal/lib/subprocess"
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
 	"github.com/seat-tenure/tenure/internal/lib/tracing"
 )
 
@@ -73,20 +73,20 @@ func (e Exec) withFolders(scoped bool, agent []string) (_ Exec, err error) {
 	var borrowed []string
 	if e.isolated {
 		borrowed = e.Isolation.Variables()
-		e.Isolation.LinkShown(e.home.Home, nil)
+		e.Isolation.LinkShown(e.home.Home)
 	}
 	e.env.Vars = slices.Concat(borrowed, e.agent.Vars, e.home.Env(), e.env.Vars)
 
 	return e, nil
 }
 
-// confinement returns what the program sees if that command line starts it.
-func (e Exec) confinement(command []string) *subprocess.Confinement {
+// sees returns what decides the program's confinement if that command line starts it.
+func (e Exec) sees(command []string) isolation.Program {
 	p := e.agent.Program(command)
 	p.Own = slices.DeleteFunc(slices.Clone(e.own), func(dir string) bool { return dir == "" })
 	p.InWorkdir = e.Dir == ""
 
-	return e.Isolation.Confine(p)
+	return p
 }
 
 // withAbsolutePaths makes the arguments that name files in the node's working directory absolute, so that

@@ -151,6 +151,9 @@ func TestWhatIsShownOfTheHomeFolderIsInTheProgramsToo(t *testing.T) {
 	t.Setenv("HOME", home)
 	e, data := isolatedShell(t, `echo changed >~/.config/bot/key; echo "{\"type\":\"done\",\"reply\":\"$(cat ~/.config/bot/key ~/.config/other)\"}"`)
 	e.Isolation = isolated(nodeconfig.Config{DataDir: data, Confine: nodeconfig.ConfineSection{Show: []string{home + "/.config/bot"}}})
+	if err := os.MkdirAll(data+"/seats/writer/home/.config/bot", 0o700); err != nil { // as a program leaves it that has missed the key
+		t.Fatal(err)
+	}
 
 	for _, scope := range []string{"", "", "sender:ann"} {
 		if got := replyIn(t, e, scope); got != "shown" {

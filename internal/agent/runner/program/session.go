@@ -119,7 +119,7 @@ func (e Exec) settledInSession(ctx context.Context, req runner.Request, layout s
 
 	return e, s, func() {
 		if err := stop(); err != nil {
-			e.wrote(req)("a renewed login may be lost; if so, log in again: "+err.Error(), false)
+			e.wrote(req)(err.Error(), false)
 		}
 		free()
 	}, nil
@@ -164,7 +164,7 @@ func (e Exec) withState(ctx context.Context, req runner.Request, layout session.
 	home := e.home.Home
 	if req.Scope != "" && home != "" { // an agent that is not known keeps its session there
 		home = s.Home()
-		e.Isolation.LinkShown(home, nil)
+		e.Isolation.LinkShown(home)
 		e.env.Vars[slices.Index(e.env.Vars, "HOME="+e.home.Home)] = "HOME=" + home
 	}
 	e.own = []string{e.home.Tmp, home, s.State(), s.Dir()}

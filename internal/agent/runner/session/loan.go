@@ -1,6 +1,8 @@
 package session
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -28,6 +30,8 @@ type Loan struct {
 	Logins map[string]string // the user's files, without links, by their names in State
 	State  string
 	User   *subprocess.User
+
+	given map[string][]byte // what each copy had when both sides last agreed
 }
 
 // Lend returns the loan for the state folder of an agent with that environment, and the variables to add to its others.
@@ -65,6 +69,7 @@ func (l Loan) Watch() (stop func() error, _ error) {
 	}
 
 	state := tree{root: root, user: l.User}
+	l.given = map[string][]byte{}
 	if err := l.exchange(state); err != nil {
 		return nil, errors.Join(err, root.Close())
 	}
@@ -90,20 +95,25 @@ func (l Loan) Watch() (stop func() error, _ error) {
 			_ = root.Remove(name) // else it goes with the folder
 		}
 
-		return errors.Join(err, root.Close())
+		if err = errors.Join(err, root.Close()); err != nil {
+			return fmt.Errorf("a renewed login may be lost; if so, log in again: %w", err)
+		}
+
+		return nil
 	}, nil
 }
 
 func (l Loan) exchange(state tree) (err error) {
 	for name, path := range l.Logins {
-		err = errors.Join(err, state.exchange(name, path))
+		err = errors.Join(err, l.exchangeOne(state, name, path))
 	}
 
 	return err
 }
 
-// exchange gives the copy and the user's login those tokens of the other that are newer.
-func (t tree) exchange(name, path string) error {
+// exchangeOne gives the copy and the user's login those tokens of the other that are newer. A copy that the agent has not
+// changed follows the user's login, whose new tokens may expire sooner than the old ones.
+func (l Loan) exchangeOne(state tree, name, path string) error {
 	users, err := readLogin(path)
 	if errors.Is(err, os.ErrNotExist) { // the user has logged out
 		return nil
@@ -111,18 +121,29 @@ func (t tree) exchange(name, path string) error {
 		return err
 	}
 
-	lent, err := t.readFile(name, maxLogin)
-	if err != nil { // it is the link
-		return t.replace(name, users)
+	lent, err := state.readFile(name, maxLogin) // fails while it is the link
+	if err == nil && !bytes.Equal(lent, l.given[name]) {
+		if newest, changed := renewed(users, lent, tokensDepth); changed {
+			return l.agreed(name, lent, writeLogin(path, newest))
+		}
+		if _, outdated := renewed(lent, users, tokensDepth); !outdated {
+			return nil
+		}
 	}
-	if newest, changed := renewed(users, lent, tokensDepth); changed {
-		return writeLogin(path, newest, len(users))
-	}
-	if newest, changed := renewed(lent, users, tokensDepth); changed {
-		return t.replace(name, newest)
+	if bytes.Equal(lent, users) || !json.Valid(users) { // somebody may be writing it
+		return nil
 	}
 
-	return nil
+	return l.agreed(name, users, state.replace(name, users))
+}
+
+// agreed notes what a copy has, unless the write that was to make both sides agree has failed.
+func (l Loan) agreed(name string, lent []byte, err error) error {
+	if err == nil {
+		l.given[name] = lent
+	}
+
+	return err
 }
 
 // replace puts a file in place, so that nobody reads half of it.
@@ -167,14 +188,14 @@ func readLogin(path string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, maxLogin))
 }
 
-// writeLogin overwrites a login of that size with one write. The file keeps its owner, its mode and its mounts.
-func writeLogin(path string, login []byte, size int) error {
+// writeLogin overwrites a login, which keeps its owner, its mode and its mounts. It is never empty meanwhile.
+func writeLogin(path string, login []byte) error {
 	f, err := openLogin(path, os.O_WRONLY)
 	if err != nil {
 		return err
 	}
 
-	_, err = fmt.Fprintf(f, "%s%*s", login, max(0, size-len(login)), "")
+	_, err = f.Write(login)
 
-	return errors.Join(err, f.Sync(), f.Close())
+	return errors.Join(err, f.Truncate(int64(len(login))), f.Sync(), f.Close())
 }

@@ -93,7 +93,7 @@ func TestARenewalReachesAllWhoUseTheLogin(t *testing.T) {
 		a, stopA := lendTo(t, home)
 		b, stopB := lendTo(t, home)
 
-		for _, step := range []struct{ by, writes, want string }{{a, "2", "2"}, {b, "0", "2"}, {users, "3", "3"}} {
+		for _, step := range []struct{ by, writes, want string }{{a, "2", "2"}, {b, "0", "2"}, {users, "9", "9"}, {users, "3", "3"}} {
 			renew(t, step.by, loginOf(step.writes))
 			synctest.Sleep(time.Second)
 			wantLogin(t, loginOf(step.want), users, a, b)

@@ -162,9 +162,10 @@ func (s *Session) Restart(why string) error {
 	if s.recap != nil {
 		s.notices = append(s.notices, s.recap())
 	}
-	if err := s.tree.prune(nil, stateDir); err != nil {
+	if err := s.tree.prune(nil, stateDir); err != nil || s.ready { // then the rest is this turn's, and may be a renewed login
 		return err
 	}
+
 	return s.tree.resetState(s.site.Layout.links(s.site.Env))
 }
 

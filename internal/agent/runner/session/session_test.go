@@ -241,6 +241,17 @@ func TestRestartCountsOnlyIfTheTurnCompletes(t *testing.T) {
 	a.finds("2", "id-1", moved, all)
 }
 
+func TestARestartKeepsALoginThatWasJustRenewed(t *testing.T) {
+	a, _, _ := pair(t)
+	a.turn("1", files{transcript: "one\n"})
+	s := a.open("2")
+	defer s.Close()
+
+	renew(t, s.State()+"/.credentials.json", loginOf("2"))
+	must(t, s.Restart("it cannot load it"))
+	wantLogin(t, loginOf("2"), s.State()+"/.credentials.json")
+}
+
 func TestOpenNamesTheTurnsThatTheAgentKnows(t *testing.T) {
 	a, _, _ := pair(t)
 	var known []string
