@@ -30,7 +30,12 @@ func (d Deps) turnScope(r tool.Run) knowledge.Scope {
 	case mode == events.ScopeSeat, mode == events.ScopeDefault && r.Baggage.Scope == "":
 		return knowledge.Scope{}
 	case mode == events.ScopeDefault: // of the shared memory, a customer's turn reads only what came from her own turns
-		return knowledge.Scope{Name: r.Baggage.Scope, Mode: events.ScopeSender}
+		scope := knowledge.Scope{Name: r.Baggage.Scope, Mode: events.ScopeSender}
+		if r.Baggage.Hops == 0 && scope.Name == mode.Scope("", r.Conversation, "") { // her mail has no sender, and no colleague wrote it
+			scope.Source = cmp.Or(r.From...)
+		}
+
+		return scope
 	}
 	// Work that began before the memory was divided has no scope, and gets one of its own.
 	return knowledge.Scope{Name: cmp.Or(r.Baggage.Scope, mode.Scope("", "", cmp.Or(r.WorkKey, r.ID))), Mode: mode}

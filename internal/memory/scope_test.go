@@ -188,6 +188,35 @@ func TestByDefaultACustomerReadsOnlyHerOwnTurnsInTheSharedMemory(t *testing.T) {
 	})
 }
 
+// Release 0.6.0 stored the source of mail without a sender as its writer.
+func TestAProgramsConversationRecallsItsOwnTurnsInTheSharedMemory(t *testing.T) {
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		mode := events.ScopeSeat
+		a := deskOf(t, f, "a").divided(&mode).up()
+		for _, c := range []struct{ writer, conversation, mark string }{
+			{"webshop", "order-7", "ann"}, {"webshop", "order-8", "ben"}, {"chat:cy", "order-7", "cy"}, {"boss", "order-7", "boss"},
+		} {
+			v := a.visit(c.mark, c.writer, c.conversation, `"parcel `+c.mark+`-mail"`)
+			v.call("remember", `{"text":"parcel %s-note"}`, c.mark)
+			contains(t, v.call("person", `{"handle":"webshop","learned":"parcel %s-fact"}`, c.mark), "!refused")
+			v.end(`"ok"`)
+		}
+
+		mode = events.ScopeDefault
+		reads := func(writer string, b events.Baggage) string {
+			v := visit{&turn.Turn{Run: "9", Began: time.Now(), Request: runner.Request{
+				Seat: "dev", Epoch: a.tenure.Epoch, WorkKey: "9", Baggage: b,
+				Events: []runner.TriggerEvent{{ID: "9", Type: events.TaskAssigned, Sender: writer, Conversation: "order-7", Data: []byte(`"parcel"`)}},
+			}}, a}
+			a.Open(v.Turn)
+
+			return string(v.Memory()) + v.call("recall", `{"query":"parcel","limit":20}`)
+		}
+		contains(t, reads("webshop", events.Baggage{Scope: "conversation:order-7"}), "ann-mail", "ann-note", "!ben-", "!cy-", "!boss-")
+		contains(t, reads("boss", events.Baggage{Scope: "conversation:order-7", Hops: 1}), "!-mail", "!-note", "!-fact")
+	})
+}
+
 // marks finds the word by which each text of TestScopesStayApart names the customer it belongs to.
 var marks = regexp.MustCompile(`secret[a-z]+`)
 

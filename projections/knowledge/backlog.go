@@ -64,6 +64,6 @@ func (s *Seat) FirstScope(mode events.ScopeMode, rows []Row) (Scope, []Row) {
 	if len(rows) == 0 {
 		return Scope{}, nil
 	}
-	scope := Scope{s.ScopeOf(mode, rows[0]), mode}
+	scope := Scope{Name: s.ScopeOf(mode, rows[0]), Mode: mode}
 	return scope, slices.DeleteFunc(slices.Clone(rows), func(r Row) bool { return !s.owns(scope, r) })
 }

@@ -13,6 +13,9 @@ import (
 type Scope struct {
 	Name string           // see events.ScopeMode
 	Mode events.ScopeMode // attributes the rows that were stored without a scope, unless it Shares
+	// Source is the program that writes a conversation's mail without a sender. Rows without a scope name it as their
+	// sender, so those that it caused in this conversation belong to the scope too.
+	Source string
 }
 
 // Scope returns the scope in which the row was stored.
@@ -39,7 +42,7 @@ func (s *Seat) near(scope Scope) iter.Seq[Row] {
 	switch {
 	case scope.Name == "": // work without a scope, on a seat that also has rows with one
 		return maps.Values(s.rows)
-	case scope.Mode == events.ScopeSender:
+	case scope.Mode == events.ScopeSender && scope.Source == "":
 		return s.having(key{byScope, scope.Name}, key{bySenderScope, scope.Name}, key{by: byUnscoped})
 	default:
 		return s.having(key{byScope, scope.Name}, key{byThreadScope, scope.Name}, key{by: byUnscoped})
@@ -47,7 +50,12 @@ func (s *Seat) near(scope Scope) iter.Seq[Row] {
 }
 
 func (s *Seat) owns(scope Scope, r Row) bool {
-	return scope.Name != events.MixedScope && s.ScopeOf(scope.Mode, r) == scope.Name
+	owner := s.ScopeOf(scope.Mode, r)
+	if scope.Source != "" && r.Scope() == "" && owner == events.ScopeSender.Scope(scope.Source, "", "") {
+		owner = s.ScopeOf(events.ScopeConversation, r)
+	}
+
+	return scope.Name != events.MixedScope && owner == scope.Name
 }
 
 // shared reports whether the row is a skill that an operator taught. Origin.By alone does not tell,
