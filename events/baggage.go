@@ -16,6 +16,9 @@ type Baggage struct {
 	Chain       string `json:"chain,omitempty"`       // shared by all mail that one message caused
 	Hops        int    `json:"hops,omitempty"`        // turns since the start of the chain
 	TraceParent string `json:"traceparent,omitempty"` // W3C trace context
+	// Shared says that the work was found to belong into a shared memory. The lack of a scope does not prove that: up to
+	// release 0.6.0, a customer's work had none either.
+	Shared bool `json:"shared,omitempty"`
 	// ReplyFor is the id of the mail that named ReplyTo, if that is a callback. The last turn may be about other mail.
 	ReplyFor string `json:"reply_for,omitempty"`
 	// Party is who from outside caused the work, and whose allowance it uses. It is "" for the company's own work.
@@ -31,6 +34,7 @@ const CallbackPrefix = "callback:"
 // Headers that hold a mail's Baggage.
 const (
 	HeaderScope       = "scope"
+	HeaderShared      = "shared"
 	HeaderReplyTo     = "reply-to"
 	HeaderReplyFor    = "reply-for"
 	HeaderParty       = "party"
@@ -41,6 +45,14 @@ const (
 
 // maxBaggage bounds each value, in bytes. A scope may hold a sender or a conversation.
 const maxBaggage = 2 * MaxMailText
+
+// In returns the baggage of work whose scope has been decided.
+func (b Baggage) In(scope string) Baggage {
+	b.Scope = scope
+	b.Shared = b.Shared || scope == ""
+
+	return b
+}
 
 // Forward returns the baggage of mail that the work sends. The reply address stays behind,
 // or the receiver would post to it too.
@@ -99,6 +111,9 @@ func (b Baggage) encode(h Header) {
 	if b.Chain != "" {
 		h.Set(HeaderHops, strconv.Itoa(b.Hops))
 	}
+	if b.Shared {
+		h.Set(HeaderShared, "true")
+	}
 }
 
 // decodeBaggage ignores an invalid chain or trace, because the mail is still worth working on.
@@ -118,6 +133,7 @@ func decodeBaggage(h Header) Baggage {
 	}
 	if hops, err := strconv.ParseUint(h.Get(HeaderHops), 10, 30); err == nil {
 		b.Chain, b.Hops = chain, int(hops)
+		b.Shared = h.Get(HeaderShared) == "true"
 	}
 	return b
 }

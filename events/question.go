@@ -53,6 +53,10 @@ func (m Mail) Answers() Questions {
 	var says struct{ Question string }
 	_ = json.Unmarshal(m.Data, &says)                                                       // requests that were not made with the tool `ask` may say anything
 	audience := cmp.Or(q.Audience, Baggage{Scope: m.Baggage.Scope, Party: m.Baggage.Party}) // a request made with send names none
+	if audience.Scope == MailScope(m.ID) {                                                  // the request has got it here, so it is not the asker's
+		audience.Scope = ""
+	}
+
 	return Questions{Asked: q.Asked, Owed: []OpenQuestion{
 		{ID: m.ID, From: m.Source, Conversation: m.Conversation, Text: Shorten(says.Question, 200), Owed: q.Owed, Audience: audience},
 	}}

@@ -34,6 +34,8 @@ func (m ScopeMode) Of(mail Mail, isRole func(handle string) bool) string {
 		return mail.Baggage.Scope
 	case m == ScopeSeat, m == ScopeDefault && mail.ofCompany(isRole):
 		return ""
+	case m == ScopeDefault && mail.Sender == "" && mail.Baggage.Hops > 0: // it may be any customer's, whatever its conversation
+		mail.Conversation = ""
 	}
 
 	if !DistinctSender(mail.Sender) {
@@ -52,7 +54,9 @@ func (m Mail) ofCompany(isRole func(handle string) bool) bool {
 	switch {
 	case m.Sender != "":
 		return isRole(m.Sender)
-	case m.Baggage.Hops > 0, m.Type == PersonReplied: // a customer's work would have passed her scope on
+	case m.Baggage.Hops > 0:
+		return m.Baggage.Shared
+	case m.Type == PersonReplied: // a customer's work would have passed her scope on
 		return true
 	case strings.HasPrefix(m.ID, HookMailPrefix): // each delivery may be about another customer
 		return false

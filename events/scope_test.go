@@ -24,9 +24,10 @@ func TestByDefaultOnlyTheCompanysOwnMailSharesAMemory(t *testing.T) {
 		"a sender with lost bytes":     {events.Mail{Sender: "chat:J\uFFFDrg", Conversation: "c"}, "conversation:c"},
 		"a conversation with them":     {events.Mail{ID: "m", Conversation: "J\uFFFDrg"}, "mail:m"},
 		"a person of the company":      {events.Mail{Sender: "boss", Conversation: "c"}, ""},
-		"a colleague":                  {events.Mail{Source: "billing", Conversation: "c", Baggage: events.Baggage{Hops: 1}}, ""},
+		"a colleague":                  {events.Mail{Source: "billing", Conversation: "c", Baggage: events.Baggage{Hops: 1, Shared: true}}, ""},
+		"a colleague on release 0.6.0": {events.Mail{ID: "m", Source: "billing", Conversation: "c", Baggage: events.Baggage{Hops: 1}}, "mail:m"},
 		"a program named like a role":  {events.Mail{Source: "billing", Conversation: "c"}, "conversation:c"},
-		"a colleague who has left":     {events.Mail{Source: "sales", Conversation: "c", Baggage: events.Baggage{Hops: 1}}, ""},
+		"a colleague who has left":     {events.Mail{Source: "sales", Conversation: "c", Baggage: events.Baggage{Hops: 1, Shared: true}}, ""},
 		"a reply to such mail":         {events.Mail{Type: events.PersonReplied, Conversation: "c"}, ""},
 		"a schedule":                   {events.Mail{ID: events.ScheduleMailID("daily", "1"), Conversation: "c"}, ""},
 		"neither":                      {events.Mail{ID: "m"}, ""},
@@ -34,6 +35,16 @@ func TestByDefaultOnlyTheCompanysOwnMailSharesAMemory(t *testing.T) {
 		if got := events.ScopeDefault.Of(c.mail, isRole); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+// A node of release 0.6.0 forgets what it asked for if the answer has another scope than its work.
+func TestAnAnswerDoesNotCarryTheScopeThatItsQuestionGotAlone(t *testing.T) {
+	q := events.Mail{ID: "q", Type: events.A2ARequest, Source: "billing", Conversation: "c", Baggage: events.Baggage{Chain: "1", Hops: 1}}
+	q.Baggage = q.Baggage.In(events.ScopeDefault.Of(q, isRole))
+
+	if answer := q.Baggage.Answer(q.Answers().Owed[0]); q.Baggage.Scope != "mail:q" || answer.Scope != "" || answer.Shared {
+		t.Errorf("the question has %+v, and its answer %+v", q.Baggage, answer)
 	}
 }
 

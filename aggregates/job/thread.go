@@ -41,12 +41,22 @@ func ThreadOf(j Record) Thread {
 // Cause returns what j tells of the mail that began its work: enough to find the memory scope of that mail.
 func Cause(j Record, isRole func(handle string) bool) events.Mail {
 	m := events.Mail{Handle: j.Handle, ID: FinishedID(j.ID()), Sender: j.Sender, Conversation: j.Conversation, Baggage: j.Baggage}
-	ownWords := strings.Contains(j.Sender, ":") || (j.Baggage.Hops == 0 && isRole(j.Sender))
-	if !ownWords { // it may be a colleague or a program that writes for many customers
-		m.Sender, m.Source = "", j.Sender
-	}
 	if _, ofJob := events.JobKey(j.Conversation); ofJob {
 		m.Conversation = ""
+	}
+
+	// A job has a plain word both for a sender and for the source of mail without one.
+	if j.Sender != "" && !strings.Contains(j.Sender, ":") {
+		role := isRole(j.Sender)
+		switch {
+		case j.Baggage.Hops > 0: // a colleague
+			m.Sender = ""
+		case !j.Baggage.Shared && role == (m.Conversation != ""): // only one of the two would share a memory
+			m.Sender = ""
+			m.Baggage.Hops = 1 // as mail that is passed on for somebody unknown
+		case !role: // it may be a program that writes for many customers
+			m.Sender = ""
+		}
 	}
 
 	switch {

@@ -180,7 +180,13 @@ func (b *mailbox) singly(mail events.Mail) bool {
 	return w.Jobs != nil && (b.m.Box == events.Control || w.holder(b) != "" || w.continues(mail))
 }
 
-func (w *Worker) continues(mail events.Mail) bool { return w.Jobs != nil && w.Jobs.Continues(mail) }
+func (w *Worker) continues(mail events.Mail) (does bool) {
+	if w.Jobs != nil {
+		_, does = w.Jobs.Continues(mail)
+	}
+
+	return does
+}
 
 // ahead looks at unread mail behind from.
 func (b *mailbox) ahead(ctx context.Context, g *gathering, from uint64, most int) error {

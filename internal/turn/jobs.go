@@ -24,8 +24,9 @@ type Jobs interface {
 	// Take reports whether the inbox mail at seq belongs to a job, and so must not start a turn: a record names it
 	// already, or it answers an open question.
 	Take(ctx context.Context, seq uint64, mail events.Mail) (bool, error)
-	// Continues reports whether the mail is another seat's answer to a turn whose context was kept.
-	Continues(mail events.Mail) bool
+	// Continues reports whether the mail is another seat's answer to a turn whose context was kept, and returns the
+	// baggage with which that work goes on.
+	Continues(mail events.Mail) (events.Baggage, bool)
 	// Receive takes the control mail at seq. It returns nil if nothing is left to do, and a refusal for mail
 	// that it does not understand.
 	Receive(ctx context.Context, seq uint64, mail events.Mail) (DueJob, error)

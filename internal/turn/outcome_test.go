@@ -92,7 +92,7 @@ type oneJob struct {
 
 func (j oneJob) Take(context.Context, uint64, events.Mail) (bool, error) { return j.stored.Load(), nil }
 func (oneJob) Any(string) bool                                           { return false }
-func (oneJob) Continues(events.Mail) bool                                { return false }
+func (oneJob) Continues(events.Mail) (b events.Baggage, _ bool)          { return b, false }
 func (j oneJob) Begin(*turn.Turn) turn.JobAttempt                        { return j }
 func (oneJob) Suspended() string                                         { return "job-1" }
 func (oneJob) Launch(context.Context)                                    {}

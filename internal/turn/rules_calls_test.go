@@ -25,7 +25,7 @@ type verdicts struct {
 
 func (*verdicts) Any(string) bool                                         { return false }
 func (*verdicts) Take(context.Context, uint64, events.Mail) (bool, error) { return false, nil }
-func (*verdicts) Continues(events.Mail) bool                              { return false }
+func (*verdicts) Continues(events.Mail) (b events.Baggage, _ bool)        { return b, false }
 func (v *verdicts) Begin(*turn.Turn) turn.JobAttempt                      { return v }
 func (*verdicts) Suspended() string                                       { return "" }
 func (*verdicts) Close(bool, error)                                       {}

@@ -157,10 +157,21 @@ func (w *Worker) decode(msg events.Message) (events.Mail, error) {
 		return mail, err
 	}
 	if w.Scope != nil {
-		mail.Baggage.Scope = w.Scope(mail)
+		mail.Baggage = mail.Baggage.In(w.scopeOf(mail))
 	}
 	mail.Baggage.Chain = mail.ChainAt(msg.Seq)
 	return mail, nil
+}
+
+// scopeOf returns the scope of the turn on a mail. A colleague's answer without one gets that of the work that asked.
+func (w *Worker) scopeOf(mail events.Mail) string {
+	if b := mail.Baggage; w.Jobs != nil && b.Scope == "" && b.Hops > 0 {
+		if work, continues := w.Jobs.Continues(mail); continues {
+			mail.Baggage.Scope, mail.Baggage.Shared = work.Scope, work.Shared
+		}
+	}
+
+	return w.Scope(mail)
 }
 
 func (w *Worker) takes(mailType string) bool {

@@ -37,7 +37,14 @@ func (s *seat) customerOf(ctx context.Context, in job.Intervention) (_ job.Custo
 				return job.Customer{}, false, err
 			}
 		}
-		all = append(all, job.Customer{Sender: cmp.Or(e.People...), Baggage: b, At: e.Began})
+
+		c := job.Customer{Sender: cmp.Or(e.People...), Baggage: b, At: e.Began}
+		if _, isRole := s.Company().Role(c.Sender); c.Sender != "" && !isRole { // like a job, a turn may name a program that writes for many
+			like := job.Record{Handle: s.handle(), Sender: c.Sender, Conversation: in.Conversation, Baggage: b}
+			like.Mail = []events.JobMail{{EventIDs: e.EventIDs}}
+			c.Baggage = s.withScope(like).Baggage
+		}
+		all = append(all, c)
 	}
 	return s.scoped(job.Newest(all), in.Conversation), len(all) > 0, nil
 }
@@ -45,7 +52,7 @@ func (s *seat) customerOf(ctx context.Context, in job.Intervention) (_ job.Custo
 // scoped gives a customer the scope of memory that her mail would get in a turn.
 func (s *seat) scoped(c job.Customer, conversation string) job.Customer {
 	if s.Worker.Scope != nil {
-		c.Baggage.Scope = s.Worker.Scope(events.Mail{Handle: s.handle(), Sender: c.Sender, Conversation: conversation, Baggage: c.Baggage})
+		c.Baggage = c.Baggage.In(s.Worker.Scope(events.Mail{Handle: s.handle(), Sender: c.Sender, Conversation: conversation, Baggage: c.Baggage}))
 	}
 	return c
 }
@@ -67,7 +74,7 @@ func (s *seat) addressee(ctx context.Context, j job.Record, unread *job.Customer
 func (s *seat) customerIn(ctx context.Context, j job.Record) (job.Customer, error) {
 	newest, found := job.Addressee(j)
 	if !found {
-		return job.Customer{Sender: j.Sender, Name: j.SenderName, Baggage: j.Baggage, At: j.Created}, nil
+		return job.Customer{Sender: j.Sender, Name: j.SenderName, Baggage: s.withScope(j).Baggage, At: j.Created}, nil
 	}
 	m, err := s.reader().Said(ctx, j, newest)
 	return job.CustomerOf(m, newest.At), err

@@ -73,8 +73,15 @@ func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bo
 const writeTimeout = 30 * time.Second
 
 // Continues implements turn.Jobs.
-func (h *Host) Continues(mail events.Mail) bool {
-	return continuationOf(h.Records.Jobs(mail.Handle), mail.ID) != nil
+func (h *Host) Continues(mail events.Mail) (events.Baggage, bool) {
+	switch j := continuationOf(h.Records.Jobs(mail.Handle), mail.ID); {
+	case j == nil:
+		return events.Baggage{}, false
+	case j.Baggage.Shared: // its conversation may be the one that its question began, which is no customer's
+		return j.Baggage, true
+	default:
+		return h.withScope(*j).Baggage, true
+	}
 }
 
 func continuationOf(jobs []*job.Record, answer string) *job.Record {
@@ -125,10 +132,10 @@ func (d *dueJob) Trigger() (events.Mail, bool) {
 }
 
 // withScope returns j with the scope in which it resumes. Its work may have begun in a memory that was not divided yet.
-func (s *seat) withScope(j job.Record) job.Record {
-	if j.Baggage.Scope == "" && s.Worker.Scope != nil {
-		isRole := func(handle string) bool { _, known := s.Company().Role(handle); return known }
-		j.Baggage.Scope = s.Worker.Scope(job.Cause(j, isRole))
+func (d *Deps) withScope(j job.Record) job.Record {
+	if j.Baggage.Scope == "" && d.Worker.Scope != nil {
+		isRole := func(handle string) bool { _, known := d.Company().Role(handle); return known }
+		j.Baggage = j.Baggage.In(d.Worker.Scope(job.Cause(j, isRole)))
 	}
 
 	return j

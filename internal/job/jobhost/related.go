@@ -38,8 +38,8 @@ func (a *attempt) thread() job.Thread {
 	return job.NewThread(t.Baggage.Scope, t.Conversation(), schedule)
 }
 
-// seen returns j with the scope to compare with the turn's. A job without one stays in sight of the shared memory, because
-// the answers to its work's questions arrive there.
+// seen returns j with the scope to compare with the turn's. A turn in the shared memory sees every job without one, as it
+// reads all rows without one.
 func (a *attempt) seen(j job.Record) job.Record {
 	if a.turn.Baggage.Scope == "" {
 		return j

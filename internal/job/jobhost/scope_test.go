@@ -1,6 +1,7 @@
 package jobhost_test
 
 import (
+	"bytes"
 	"strings"
 	"testing"
 
@@ -77,6 +78,109 @@ func TestAnAnswerContinuesWorkThatBeganInTheSharedMemory(t *testing.T) {
 			if resume := r.lastTurn().Resume; resume == nil || resume.Events[0].ID != "1" {
 				r.t.Errorf("with %q, the answer's turn resumed %+v", memory, resume)
 			}
+		})
+	}
+}
+
+// asRelease060 lets a node hold dev that, like release 0.6.0, gives no work a scope and calls none shared.
+func (r *rig) asRelease060() {
+	r.apply(strings.Replace(sharedCompany, "approve: [send]", "approve: []", 1))
+	r.holds(r.boot(func(_ *rigNode, w events.Write, store func()) {
+		delete(w.Header, events.HeaderShared)
+		copy(w.Data, bytes.ReplaceAll(w.Data, []byte(`"shared":true`), []byte(`"shared":null`)))
+		store()
+	}))
+}
+
+// wantResumeIn checks the scope of the turn that has resumed mail 1. Only one in the shared memory gets the model's messages.
+func (r *rig) wantResumeIn(scope string) {
+	r.t.Helper()
+	got := r.lastTurn()
+	if got.Scope != scope || got.Resume == nil || got.Resume.Events[0].ID != "1" || (len(got.Resume.Messages) > 0) != (scope == "") {
+		r.t.Errorf("the turn in %q resumed %+v, want mail 1 in %q", got.Scope, got.Resume, scope)
+	}
+}
+
+var workOfRelease060 = map[string]struct {
+	mail  events.Mail
+	scope string
+}{
+	"a customer":                  {events.Mail{ID: "1", Sender: "chat:ann", Conversation: "c"}, "sender:chat:ann"},
+	"a program's conversation":    {events.Mail{ID: "1", Source: "webshop", Conversation: "c"}, "conversation:c"},
+	"a program named like a role": {events.Mail{ID: "1", Source: "bank", Conversation: "c"}, "mail:1"},
+	"a colleague":                 {events.Mail{ID: "1", Source: "bank", Conversation: "c", Baggage: events.Baggage{Chain: "x", Hops: 1}}, "mail:1"},
+}
+
+// answerDev answers dev's question as a node of release 0.6.0 does.
+func (r *rig) answerDev() {
+	_, questions := r.atBank()
+	owed := questions[0].Answers().Owed[0]
+	answer := owed.Answer("bank", 1, asJSON("It is."), "")
+	answer.Baggage = questions[0].Baggage.Answer(owed)
+	answer.Baggage.Shared = false
+	r.post(answer)
+	r.completion(answer.ID)
+}
+
+func TestAQuestionFromBeforeTheUpgradeEndsInItsCustomersScope(t *testing.T) {
+	for name, c := range workOfRelease060 {
+		t.Run(name, func(t *testing.T) {
+			withSharedRig(t, func(r *rig) {
+				r.asRelease060()
+				r.request(c.mail, callAskBank)
+				r.apply(rigCompany)
+				r.takeOver()
+
+				r.answerDev()
+				r.wantResumeIn(c.scope)
+			})
+		})
+	}
+}
+
+func TestAJobFromBeforeTheUpgradeEndsInItsCustomersScope(t *testing.T) {
+	for name, c := range workOfRelease060 {
+		t.Run(name, func(t *testing.T) {
+			withSharedRig(t, func(r *rig) {
+				r.asRelease060()
+				id := r.request(c.mail, callAsk)
+				r.apply(rigCompany)
+				r.takeOver()
+
+				r.must(r.decide(id, job.Answer))
+				r.completion(job.FinishedID(id))
+				r.wantResumeIn(c.scope)
+			})
+		})
+	}
+}
+
+func TestTheCompanysWorkStaysSharedIfRelease060AnswersIt(t *testing.T) {
+	withSharedRig(t, func(r *rig) {
+		r.apply(unguarded)
+		r.takeOver()
+		r.request(events.Mail{ID: "1"}, callAskBank)
+
+		r.answerDev()
+		r.wantResumeIn("")
+	})
+}
+
+func TestAPersonWhoTakesAProgramsConversationFromBeforeTheUpgradeKeepsItApart(t *testing.T) {
+	for _, plan := range []string{sayDone, callAsk} {
+		withSharedRig(t, func(r *rig) {
+			r.asRelease060()
+			r.request(events.Mail{ID: "1", Source: "webshop", Conversation: "c"}, plan)
+			r.apply(rigCompany)
+			r.takeOver()
+
+			r.must(r.intervene(job.Intervention{Verb: job.Take, Conversation: "c", Customer: &job.Customer{}}))
+			for _, j := range r.jobs() {
+				if j.Taking != nil && j.Baggage.Scope == "conversation:c" {
+					return
+				}
+			}
+			r.t.Errorf("after %s, no taking has the conversation's scope: %+v", plan, r.jobs())
 		})
 	}
 }
