@@ -21,7 +21,7 @@ type MailParked struct {
 	Header   Header         `json:"header,omitempty"`
 	Data     []byte         `json:"data,omitempty"`
 	History  []Tried        `json:"history,omitempty"` // of its attempts, the oldest first
-	// Clipped: a part of the mail was left out, because it did not fit beside the reason. Such
+	// Clipped: a part of the mail was left out, because it did not fit beside the reason, or may be an erased customer's. Such
 	// mail cannot be replayed. Bytes is how long its data was.
 	Clipped bool `json:"clipped,omitempty"`
 	Bytes   int  `json:"bytes,omitempty"`

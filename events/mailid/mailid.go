@@ -19,10 +19,15 @@ import (
 const (
 	InUse     = "its id is in use for mail of another sender or conversation; send it again with a new id"
 	OtherData = "its id is in use for mail with other data or files; repeat that mail exactly, or send this one with a new id"
+	// NoProof does not say whether the mail is the erased customer's.
+	NoProof = "its id is in use for mail that was erased, or whose data is no longer known; " +
+		"ask for the completion of that mail, or send new work with a new id"
 )
 
-// CameSecond reports whether mail that was parked for that reason has the id of other mail.
-func CameSecond(reason string) bool { return reason == InUse || reason == OtherData }
+// CameSecond reports whether mail that was parked for that reason has the id of earlier mail.
+func CameSecond(reason string) bool {
+	return reason == InUse || reason == OtherData || reason == NoProof
+}
 
 // An Owner is the sender and the conversation of a mail, and what they have used its id for. Either may be empty. The token
 // that sent the mail is not part of it, since a caller may repeat a request with another one.

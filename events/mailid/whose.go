@@ -16,8 +16,8 @@ const (
 	Taken
 	// Altered means that the asking owner has used the id for other data. Only a place says so: Whose calls it Taken.
 	Altered
-	// Unproven means that a completion has the id, and cannot show whether it is of the same mail. The mail that has been
-	// completed gets this verdict too, so it is no reason to park any.
+	// Unproven means that a completion has the id, and cannot show whether it is of the same mail. It does not rule out a
+	// caller who waits for that completion.
 	Unproven
 )
 

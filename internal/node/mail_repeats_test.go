@@ -15,6 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/mailid"
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/mail/idowner"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -22,6 +23,19 @@ import (
 
 func (d *shopDesk) parkedFor(reason string) int {
 	return strings.Count(d.graphql(`{parkedMail(handle: "support") {edges {node {reason}}}}`, anyAnswer)[0], reason)
+}
+
+// dead returns the headers and data of all parked mail.
+func (d *shopDesk) dead() (all string) {
+	for r, err := range broker.FactsOf(d.Conn, events.StreamDead).After(d.t.Context(), d.Subjects.Dead("support", "*"), 0) {
+		if err != nil {
+			d.t.Fatal(err)
+		}
+		p, _ := r.Event.(events.MailParked)
+		all += fmt.Sprintf("%v %s\n", p.Header, p.Data)
+	}
+
+	return all
 }
 
 func (d *shopDesk) turnsOnSharedID() (n int) {
@@ -118,15 +132,21 @@ func TestAnErasedIDSwallowsNoMail(t *testing.T) {
 
 				d.publish(ann, "hello "+annsMark)
 				d.Advance(time.Minute)
-				if d.parkedFor("its id") > 0 {
-					t.Error("her own repeat is stored again")
+				if d.parkedFor(mailid.NoProof) != 1 {
+					t.Error("her own mail is not parked")
+				}
+				if dead := d.dead(); strings.Contains(dead, annsMark) || strings.Contains(dead, "chat:ann") {
+					t.Errorf("her own repeat is stored again: %s", dead)
 				}
 
 				d.publish(ben, "for-ben")
 				idRoutes["a webhook"].send(d, ben)
 				d.Advance(time.Minute)
-				if parked, ran := d.parkedForID(), d.turnsOnSharedID()-turns; parked != 2 || ran > 0 {
+				if parked, ran := d.parkedFor("its id")-1, d.turnsOnSharedID()-turns; parked != 2 || ran > 0 {
 					t.Errorf("%d of Ben's 2 mails are parked, and %d turns have run", parked, ran)
+				}
+				if name == "complete" && !strings.Contains(d.dead(), "for-ben") {
+					t.Error("Ben's mail is not kept, though the completion proves that it is not hers")
 				}
 			})
 		})
@@ -186,8 +206,19 @@ func TestAnErasedIDThatNamesNobodySwallowsNoMail(t *testing.T) {
 		d.api("POST /seats/support/mail?"+ben.query(), `{}`, "409 .*erased", "Idempotency-Key", sharedID)
 		d.publish(ben, "for-ben")
 		d.Advance(time.Minute)
-		if d.parkedForID() != 1 {
+		if d.parkedFor(mailid.NoProof) != 1 {
 			t.Error("Ben's mail is not parked")
+		}
+	})
+}
+
+func TestMailThatNoRecordProvesARepeatIsParkedWhole(t *testing.T) {
+	atIDDesks(t, func(t *testing.T, d *shopDesk) {
+		d.completeWithoutDigests(sharedID, "")
+		d.publish(ann, "cancel")
+		d.Advance(time.Minute)
+		if d.parkedFor(mailid.NoProof) != 1 || !strings.Contains(d.dead(), "cancel") {
+			t.Errorf("the parked mail is %q", d.dead())
 		}
 	})
 }

@@ -154,7 +154,7 @@ func (x erasing) Stop(ctx context.Context) error {
 }
 
 // Settle implements eraser.Node.
-func (x erasing) Settle(ctx context.Context, seat string, epoch uint64, set finder.Set, mail map[string]events.MailDigests) error {
+func (x erasing) Settle(ctx context.Context, seat string, epoch uint64, set finder.Set, mail []string) error {
 	if err := x.n.awake(ctx, seat); err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func (x erasing) Settle(ctx context.Context, seat string, epoch uint64, set find
 }
 
 // SettleUnheld implements eraser.Node.
-func (x erasing) SettleUnheld(ctx context.Context, seat string, set finder.Set, mail map[string]events.MailDigests) error {
+func (x erasing) SettleUnheld(ctx context.Context, seat string, set finder.Set, mail []string) error {
 	if events.ValidHandle(seat) != nil {
 		return nil
 	}

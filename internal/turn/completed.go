@@ -75,8 +75,8 @@ func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, b batch, all []
 	return todo, proceed
 }
 
-// parkCompletedForOthers parks the triggers whose record is that of other mail, and returns the rest of done. It
-// returns proceed if anything is left of the batch's total.
+// parkCompletedForOthers parks the triggers whose record is or may be that of other mail, and returns the rest of done.
+// It returns proceed if anything is left of the batch's total.
 func (w *Worker) parkCompletedForOthers(ctx context.Context, in *mailbox, b batch, done []completed, total int) (own []completed, v disposition) {
 	var foreign []clash
 	for _, d := range done {
@@ -86,19 +86,15 @@ func (w *Worker) parkCompletedForOthers(ctx context.Context, in *mailbox, b batc
 			return nil, unasked
 		}
 
-		log := w.log(in.m, []trigger{d.trigger})
-		if why := (mailid.Evidence{Completed: verdict}).Refusal(); why != "" {
-			warnOfSource(log, d.mail, d.by)
-			foreign = append(foreign, clash{d.trigger, why})
-
-			continue
+		switch why := (mailid.Evidence{Completed: verdict}).Refusal(); {
+		case why != "":
+			warnOfSource(w.log(in.m, []trigger{d.trigger}), d.mail, d.by)
+			foreign = append(foreign, clash{trigger: d.trigger, why: why})
+		case verdict == mailid.Unproven:
+			foreign = append(foreign, clash{trigger: d.trigger, why: mailid.NoProof, maybeErased: isOfErased(d.by)})
+		default:
+			own = append(own, d)
 		}
-
-		// To park it would store an erased customer's words again, or report work as failed that is done.
-		if verdict == mailid.Unproven && w.Hooks.Digests.Key != nil {
-			log.Warn("mail_repeat_unproven", "do", "if this is new work, send it again with a new id")
-		}
-		own = append(own, d)
 	}
 
 	return own, w.parkForeign(ctx, in, b, foreign, total)

@@ -130,33 +130,22 @@ func (x *Inboxes) StopErased(ctx context.Context) error {
 }
 
 // Discard is the function Discard for a seat that this node holds at epoch.
-func (x *Inboxes) Discard(ctx context.Context, handle string, epoch uint64, mail map[string]events.MailDigests) error {
+func (x *Inboxes) Discard(ctx context.Context, handle string, epoch uint64, ids []string) error {
 	b, err := x.held(handle, epoch)
 	if err != nil {
 		return err
 	}
-	return Discard(ctx, b.main.worker.Ledger, b.main.m.Tenure, mail)
-}
-
-// Discard is the function Discard for mail that is at hand.
-func (w *Worker) Discard(ctx context.Context, t commands.Tenure, mail ...events.Mail) error {
-	digests := w.Hooks.Digests.Of(ctx, mail...)
-	byID := map[string]events.MailDigests{}
-	for _, m := range mail {
-		byID[m.ID] = events.MailDigests{Owner: digests[m.ID].Owner}
-	}
-
-	return Discard(ctx, w.Ledger, t, byID)
+	return Discard(ctx, b.main.worker.Ledger, b.main.m.Tenure, ids)
 }
 
 // Discard completes erased mail that has no completion, so that it does not run if it is delivered again, and so that
-// nobody waits for it. mail has the digest of its owner by id, or zero where that is not known.
-func Discard(ctx context.Context, ledger Ledger, t commands.Tenure, mail map[string]events.MailDigests) error {
-	for _, id := range slices.Sorted(maps.Keys(mail)) {
+// nobody waits for it.
+func Discard(ctx context.Context, ledger Ledger, t commands.Tenure, ids []string) error {
+	for _, id := range ids {
 		alone := []string{id}
 		err := ledger.Complete(ctx, t, events.TurnCompleted{
 			Handle: t.Lease.ID, EventIDs: alone, WorkKey: WorkKey(alone), Epoch: t.Epoch, Owner: t.Owner, Outcome: events.OutcomeStopped,
-			Why: idowner.WhyErased, DigestsByID: mail,
+			Why: idowner.WhyErased,
 		})
 		if err != nil && !errors.Is(err, errUnledgered) {
 			return err
@@ -184,7 +173,7 @@ func (w *Worker) skipErased(ctx context.Context, in *mailbox, b batch, all []tri
 	}
 
 	_, own, err := in.splitContested(ctx, b, gone) // to complete another's id would end that mail too
-	if err != nil || w.Discard(ctx, in.m.Tenure, mailOf(own)...) != nil {
+	if err != nil || Discard(ctx, w.Ledger, in.m.Tenure, idsOf(own)) != nil {
 		return nil, unasked
 	}
 
@@ -202,13 +191,8 @@ func (b *mailbox) isErased(ctx context.Context, found batch, t trigger) (bool, e
 		return true, nil
 	}
 
-	c, done, err := w.Ledger.Completed(ctx, m.Handle, m.ID)
-	if err != nil {
+	if _, done, err := w.Ledger.Completed(ctx, m.Handle, m.ID); err != nil || done { // skipCompleted decides
 		return false, err
-	}
-	if done {
-		v, err := w.Hooks.Digests.AgainstRecord(ctx, mailid.Of(m), c)
-		return v != mailid.Taken, err
 	}
 	why, err := b.contested(ctx, found, t)
 

@@ -24,6 +24,8 @@ type ownedID struct {
 type clash struct {
 	trigger
 	why string
+	// maybeErased says that it may repeat an erased customer's mail, whose words must not be stored again.
+	maybeErased bool
 }
 
 func mailOf(all []trigger) []events.Mail {
@@ -54,7 +56,7 @@ func (b *mailbox) splitContested(ctx context.Context, found batch, all []trigger
 			b.logOwnerUnread(t, err)
 			return nil, nil, err
 		case why != "":
-			foreign = append(foreign, clash{t, why})
+			foreign = append(foreign, clash{trigger: t, why: why})
 		default:
 			own = append(own, t)
 		}
@@ -83,10 +85,10 @@ func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, clashes 
 	}
 
 	var foreign []trigger
-	why := map[uint64]string{}
+	at := map[uint64]clash{}
 	for _, c := range clashes {
 		foreign = append(foreign, c.trigger)
-		why[c.seq] = c.why
+		at[c.seq] = c
 	}
 
 	read := slices.Concat(b.seen, b.seqs())
@@ -100,7 +102,11 @@ func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, clashes 
 
 	v = acked
 	for _, t := range foreign {
-		if v = w.park(ctx, in, b.message(t.seq), t.mail, why[t.seq]); v != acked && v != held {
+		msg := b.message(t.seq)
+		if at[t.seq].maybeErased {
+			msg = events.Message{Seq: msg.Seq} // as mail that is lost
+		}
+		if v = w.park(ctx, in, msg, t.mail, at[t.seq].why); v != acked && v != held {
 			return v
 		}
 	}
@@ -141,18 +147,22 @@ func (w *Worker) completionSays(ctx context.Context, m events.Mail, c events.Tur
 		return mailid.Own, nil
 	}
 
-	nameless := c.Digests.Owner == "" && (c.Erased || c.Why == idowner.WhyErased)
+	nameless := c.Digests.Owner == "" && isOfErased(c)
 	switch v, err := w.Hooks.Digests.AgainstRecord(ctx, mailid.Of(m), c); {
 	case err != nil || v.Foreign():
 		return v, err
 	case c.Detail != nil && slices.Contains(c.Detail.Chains, m.Baggage.Chain): // it completes this very message
 		return mailid.Own, nil
 	case nameless && mailid.MayClash(m): // it may be anybody's
-		return mailid.Taken, nil
+		return mailid.Unproven, nil
+	case w.Hooks.Digests.Key == nil: // nothing could prove a repeat
+		return mailid.Own, nil
 	default:
 		return v, nil
 	}
 }
+
+func isOfErased(c events.TurnCompleted) bool { return c.Erased || c.Why == idowner.WhyErased }
 
 // places returns where the holder looks for unfinished mail with a trigger's id.
 func (b *mailbox) places(found batch, t trigger) idowner.Places {

@@ -100,7 +100,7 @@ func (w *Worker) setAside(ctx context.Context, m *commands.Mailbox, msg events.M
 		Handle: m.Tenure.Lease.ID, Mailbox: m.Box, EventID: mail.ID, MailSeq: msg.Seq, Mail: m.Cursor().Mail,
 		Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Attempts: before.Attempts, Reason: runner.Clip(reason, runner.MaxWhy),
 		Header: msg.Header, Data: msg.Data, Bytes: len(msg.Data), History: history(m.Cursor().CursorSnapshot, before),
-		Clipped: msg.Subject == "", // the event log has lost it
+		Clipped: msg.Subject == "", // the event log has lost it, or it must not be kept
 	}
 	fit(&p)
 	if err := w.Ledger.Park(ctx, m.Tenure, p); err != nil {

@@ -35,7 +35,7 @@ func (w *Worker) Transcribe(ctx context.Context, tenure commands.Tenure, p Perso
 		return err
 	}
 	if w.erased(m.Handle, []string{m.ID}, []string{m.Baggage.Chain}) {
-		return w.Discard(ctx, tenure, m)
+		return Discard(ctx, w.Ledger, tenure, []string{m.ID})
 	}
 	if w.Scope != nil { // the role may have been given a scope since
 		m.Baggage.Scope = w.Scope(m)

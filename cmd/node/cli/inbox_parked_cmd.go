@@ -176,7 +176,7 @@ func (o output) parked(m parkedMail, content parkedContent) error {
 	says := said(content.Data, m.Bytes)
 	switch {
 	case m.Clipped && m.Bytes == 0:
-		says = "not kept: the event log had lost it, or its headers were too large"
+		says = "not kept: the event log had lost it, its headers were too large, or its id is that of erased mail"
 	case m.Clipped:
 		says = fmt.Sprintf("%d bytes, too many to be kept", m.Bytes)
 	case content.Raw != nil:

@@ -92,7 +92,7 @@ func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Reco
 	kept := job.Message(j, e.N)
 	m, err := d.reader().Said(ctx, j, kept)
 	if errors.Is(err, events.ErrNotFound) { // an erasure has removed it
-		return d.Worker.Discard(ctx, t, events.Mail{Handle: j.Handle, ID: kept.ID, Sender: kept.Sender, Conversation: j.Conversation})
+		return turn.Discard(ctx, d.Worker.Ledger, t, []string{kept.ID})
 	}
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Reco
 // calls of a stopped turn and whoever waits for it all go by. The ledger stops a second copy.
 func (d *Deps) resend(ctx context.Context, t commands.Tenure, m events.Mail) error {
 	if d.erased(m) {
-		return d.Worker.Discard(ctx, t, m)
+		return turn.Discard(ctx, d.Worker.Ledger, t, []string{m.ID})
 	}
 	_, err := d.Shell.Send(ctx, m)
 	return err

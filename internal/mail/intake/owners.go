@@ -17,10 +17,6 @@ import (
 // ErrIDInUse refuses mail whose id belongs to other mail. Errors that match it say in what way.
 var ErrIDInUse error = idError(mailid.InUse)
 
-// errUnproven does not say whether the caller is the erased customer.
-const errUnproven idError = "its id is in use for mail that was erased, or whose data is no longer known; " +
-	"ask for the completion of that mail, or send new work with a new id"
-
 // idError is ErrIDInUse with a reason.
 type idError string
 
@@ -104,7 +100,7 @@ func (q idQuestion) refuseOthers(ctx context.Context, before uint64) (settled bo
 
 	switch {
 	case e.Completed == mailid.Unproven:
-		return true, errUnproven
+		return true, idError(mailid.NoProof)
 	case e.Completed.Claimed() || e.Parked.Claimed() || errors.Is(err, idowner.ErrOwnerUnread):
 		return true, refusal(e)
 	}

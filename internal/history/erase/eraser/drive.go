@@ -126,7 +126,7 @@ func (s *scan) remove(ctx context.Context, id string, traces []finder.Trace, unr
 	// A job whose sandbox is on a dead node takes long to end. Only its seat's jobs and mail wait for that.
 	var unsettled error
 	for _, seat := range state.Seats {
-		if err := s.settle(ctx, call{Step: stepSettle, ID: id, Seat: seat, Mail: mail[seat], Owners: finder.Owners(traces, seat)}, jobs[seat]); err != nil {
+		if err := s.settle(ctx, call{Step: stepSettle, ID: id, Seat: seat, Mail: mail[seat]}, jobs[seat]); err != nil {
 			unsettled = errors.Join(unsettled, fmt.Errorf("end the work on %s: %w", seat, err))
 			traces = slices.DeleteFunc(slices.Clone(traces), func(t finder.Trace) bool { return t.Seat == seat && pending(t) })
 		}

@@ -29,9 +29,9 @@ type Node interface {
 	// Stop ends the turns and posts of erased work, and returns once all that they write is stored.
 	Stop(ctx context.Context) error
 	// Settle ends the set's jobs on a seat that the node holds, blanks its person's words in the others, and completes that mail.
-	Settle(ctx context.Context, seat string, epoch uint64, set finder.Set, mail map[string]events.MailDigests) error
+	Settle(ctx context.Context, seat string, epoch uint64, set finder.Set, mail []string) error
 	// SettleUnheld is Settle on a borrowed lease.
-	SettleUnheld(ctx context.Context, seat string, set finder.Set, mail map[string]events.MailDigests) error
+	SettleUnheld(ctx context.Context, seat string, set finder.Set, mail []string) error
 	// Forget drops the node's own copies.
 	Forget(ctx context.Context, set finder.Set) error
 	// Reread has the memory of a seat that the node holds follow the log.
@@ -57,18 +57,6 @@ type call struct {
 	Epoch uint64   `json:"epoch,omitempty"`
 	Mail  []string `json:"mail,omitempty"`
 	Work  []string `json:"work,omitempty"` // beside what the erasure has recorded
-
-	Owners map[string]string `json:"owners,omitempty"` // digests of the owners of Mail, by id; 0.6.0 sends none
-}
-
-// mail returns what the completions of c.Mail keep.
-func (c call) mail() map[string]events.MailDigests {
-	mail := map[string]events.MailDigests{}
-	for _, id := range c.Mail {
-		mail[id] = events.MailDigests{Owner: c.Owners[id]}
-	}
-
-	return mail
 }
 
 func (e *Eraser) method() peer.Method[call, struct{}] {
@@ -98,7 +86,7 @@ func (e *Eraser) take(ctx context.Context, c call) error {
 	case err != nil:
 		return err
 	case c.Step == stepSettle:
-		return e.Here.Settle(ctx, c.Seat, c.Epoch, set, c.mail())
+		return e.Here.Settle(ctx, c.Seat, c.Epoch, set, c.Mail)
 	case c.Step == stepReread:
 		return e.Here.Reread(ctx, c.Seat, c.Epoch, set)
 	case c.Step == stepForget:
@@ -155,20 +143,14 @@ func (e *Eraser) onHolder(ctx context.Context, c call) (held bool, _ error) {
 
 // settle ends a seat's jobs and completes its mail. If the seat has no holder, this node borrows its lease.
 func (e *Eraser) settle(ctx context.Context, c call, jobs bool) error {
-	owners := c.Owners
 	for rest := c.Mail; jobs || len(rest) > 0; jobs = false {
 		n := min(len(rest), maxMail)
 		c.Mail, rest = rest[:n], rest[n:]
-		c.Owners = map[string]string{}
-		for _, id := range c.Mail {
-			c.Owners[id] = owners[id]
-		}
-
 		held, err := e.onHolder(ctx, c)
 		if err == nil && !held {
 			var set finder.Set
 			if set, err = e.recorded(ctx, c.ID); err == nil {
-				err = e.Here.SettleUnheld(ctx, c.Seat, set, c.mail())
+				err = e.Here.SettleUnheld(ctx, c.Seat, set, c.Mail)
 			}
 		}
 		if err != nil {

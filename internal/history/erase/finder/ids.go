@@ -2,7 +2,6 @@ package finder
 
 import (
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/events/streams"
 )
 
@@ -40,20 +39,4 @@ func (s *Search) hasOthersID(c *candidate) bool {
 	otherSender := first.saysSender && first.sender != s.hash(link(u.sender))
 
 	return known && first.from < u.from && (otherSender || first.conversation != s.hash(link(c.Conversation)))
-}
-
-// Owners returns the digests of the owners of a seat's mail among traces, by id.
-func Owners(traces []Trace, seat string) map[string]string {
-	owners := map[string]string{}
-	for _, t := range traces {
-		if t.Seat != seat || len(t.Mail) != 1 || len(t.uses) != 1 {
-			continue
-		}
-		u := t.uses[0]
-		if u.from > 0 && owners[u.id] == "" {
-			owners[u.id] = mailid.Key(t.key).Digests(seat, u.id, mailid.Owner{Sender: u.sender, Conversation: t.Conversation}).Owner
-		}
-	}
-
-	return owners
 }
