@@ -30,12 +30,6 @@ func (m *Meter) admitMail(ctx context.Context, mail events.Mail) error {
 	limit := budget.DefaultLoopLimit
 	if c.LoopLimit != nil {
 		limit = *c.LoopLimit
-	} else if !usesModel(c, mail.Source) { // a program may chain on purpose
-		if hops >= limit && m.raise(alarm{name: "long", about: chain}, 24*time.Hour) {
-			m.log.Warn("mail_chain_long", "seat", mail.Source, "to", mail.Handle, "chain", chain, "hops", hops,
-				"do", "set company.loop_limit to stop such chains, or to 0 if they are intended")
-		}
-		return nil
 	}
 	if limit == 0 {
 		return nil

@@ -177,7 +177,7 @@ func TestLaunchesCountOnce(t *testing.T) {
 	})
 }
 
-func TestOnlyModelsLoopsAreStoppedByDefault(t *testing.T) {
+func TestTheLoopsOfEveryRunnerAreStoppedByDefault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := start(t)
 		sent := map[string]int{}
@@ -190,7 +190,7 @@ func TestOnlyModelsLoopsAreStoppedByDefault(t *testing.T) {
 				}
 			}
 		}
-		if sent["desk"] != 2*204 || sent["program"] != 210 || m.log.Count("mail_loop") != 1 || m.log.Count("mail_chain_long", "hops=200") != 1 {
+		if sent["desk"] != 2*204 || sent["program"] != 204 || m.log.Count("mail_loop") != 2 {
 			t.Errorf("sent %v and logged\n%s", sent, m.log)
 		}
 	})

@@ -48,7 +48,7 @@ func settings() node {
 		{"alerts", oneOrMore(handle).doc("up to 20 human roles who get [alerts](alarms.md#alerts-to-people). Needs `notices_from`")},
 		{"budget", budget().doc("[caps](budgets.md) on all seats together")},
 		{"loop_limit", amount.unset("`200`").
-			doc("how many mails a [loop](budgets.md#loops) may have beyond its fourth hop; 0 for no limit. Mail from programs and services counts only if you set it")},
+			doc("how many mails a [loop](budgets.md#loops) may have beyond its fourth hop; 0 for no limit")},
 	}, "name")
 }
 
