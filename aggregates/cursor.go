@@ -85,11 +85,11 @@ type SettleMail struct {
 	Ack   []uint64
 	Done  bool // a turn completed on the messages of Ack
 	Nak   []uint64
-	Free  bool      // the attempts on the messages of Nak did not fail, and do not count
+	Free  bool      // the attempts on the messages of Nak do not count; with Why they are shown as a failure
 	Seen  []uint64  // as in AttemptMail
 	Why   string    // of Nak; what is kept of it is bounded
 	At    time.Time // the same, for people
-	// Interrupted, with Free, says that the seat has to wait. With Cut that is counted, and with Why it is a failure.
+	// Interrupted, with Free, says that the seat has to wait. With Cut that is counted.
 	Interrupted, Cut bool
 	// Undelivered makes Why the newest failure even if no attempt runs: a reply was not posted, or the outage that mail waits
 	// for has a new cause. Nak is empty if the reply's mail is settled.
@@ -291,7 +291,8 @@ func decideSettle(body events.CursorBody, cmd SettleMail, ahead bool, limit int)
 		body.Open[i].Running = false
 		if cmd.Free {
 			body.Open[i].Attempts--
-			if body.Open[i].Interrupted = cmd.Interrupted; cmd.Interrupted && cmd.Why != "" {
+			body.Open[i].Interrupted = cmd.Interrupted
+			if cmd.Why != "" {
 				failed = append(failed, seq)
 			}
 			if cmd.Cut {

@@ -1,5 +1,5 @@
 // Package lane decides which conversations of a seat run when (docs/design/turns.md). Each conversation has a lane, with
-// its unsettled mail, and at most one run at a time. [Order] decides within a lane, and for a seat without lanes.
+// its unsettled mail, and at most one run at a time. [Line] decides within a lane, and [Order] for a seat without lanes.
 // The package does no I/O and reads no clock.
 package lane
 
@@ -20,8 +20,8 @@ const (
 	// SinglyAfter is after how many attempts a message runs alone, so that one bad message does not take the others
 	// of its batch along.
 	SinglyAfter = 2
-	// YieldFor bounds how long a message that failed waits behind newer mail once its backoff is over: under a steady
-	// flow it must come, too.
+	// YieldFor bounds how long a message that failed waits behind newer mail of other conversations once its backoff
+	// is over: under a steady flow it must come, too.
 	YieldFor = time.Minute
 )
 
@@ -140,8 +140,14 @@ func (l *lane) wantsForMail() (kind Kind, at time.Time, ok bool) {
 		choices = []Kind{Resume, Examine}
 	}
 	for _, kind = range choices {
+		behind := false // the turns of a conversation wait for its oldest inbox mail
 		for _, m := range l.mail {
-			if l.serves(kind, m) && (!ok || l.ready(m).Before(at)) {
+			if !l.serves(kind, m) || (behind && m.Job == "") {
+				continue
+			}
+
+			behind = behind || (kind == Turn && m.Job == "")
+			if !ok || l.ready(m).Before(at) {
 				at, ok = l.ready(m), true
 			}
 		}
@@ -170,7 +176,11 @@ func (l *lane) next(now time.Time) *Run {
 	if l.kind != Turn || len(l.withheld) > 0 {
 		waiting, most = slices.DeleteFunc(slices.Clone(l.mail), func(m *Mail) bool { return !l.serves(l.kind, m) }), 1
 	}
-	order := Order(waiting, now)
+	choose := Line
+	if l.kind != Turn { // mail behind a sandbox is only looked at, and waits for no other
+		choose = Order
+	}
+	order := choose(waiting, now)
 	r.Mail = slices.Clone(order[:min(len(order), most)]) // the rest may be a long backlog
 	return r
 }

@@ -9,14 +9,35 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// Order chooses the next turn from one line of waiting mail: a lane, or a mailbox of a seat that runs one turn at a
-// time. It returns the message that the turn is about, followed by those that may join its batch, or nil if none is due.
+// Line chooses the next turn from the mail of one conversation, which is in the order of its positions. Control mail goes
+// first, and alone. No other mail overtakes the oldest, however often that has failed. The result is as that of [Order].
+func Line(waiting []*Mail, now time.Time) (batch []*Mail) {
+	if slices.ContainsFunc(waiting, func(m *Mail) bool { return m.Job != "" && !m.Due.After(now) }) {
+		return Order(waiting, now)
+	}
+
+	for _, m := range waiting {
+		switch {
+		case m.Job != "":
+		case !m.Due.After(now) && (batch == nil || batch[0].Admits(m)):
+			batch = append(batch, m)
+		case batch == nil || !Unfinished(batch[0].OpenMail): // an unfinished batch runs again as it was
+			return batch
+		}
+	}
+
+	return batch
+}
+
+// Order chooses the next turn from a mailbox of a seat that runs one turn at a time.
+// It returns the message that the turn is about, followed by those that may join its batch, or nil if none is due.
 //
 //   - Control mail goes first, and alone.
 //   - Mail that was passed or has failed goes by how long it has been due. New mail follows, by its position.
 //   - If the first of these yields (D1) and there is new mail, the first that does not yield goes instead.
 //
-// Order does not know what the messages say. The caller leaves out of the batch those that do not belong to it.
+// Order does not know what the messages say. The caller leaves out of the batch those that do not belong to it, and
+// keeps each conversation in order.
 func Order(waiting []*Mail, now time.Time) []*Mail {
 	due := slices.DeleteFunc(slices.Clone(waiting), func(m *Mail) bool { return m.Due.After(now) })
 	if len(due) == 0 {

@@ -1,6 +1,7 @@
 package lane
 
 import (
+	"cmp"
 	"container/heap"
 	"maps"
 	"slices"
@@ -50,7 +51,8 @@ func (t *Table) Add(key Key, m *Mail) {
 	l := t.lane(key)
 	l.add(m)
 	t.rest(l, m)
-	if !l.queued || l.kind != Turn || m.Job != "" || m.Due.Before(l.at) { // else a long backlog would be searched for each message
+	keepsPlace := l.queued && l.kind == Turn && m.Job == "" && !m.Due.Before(l.at)
+	if !keepsPlace || l.mail[len(l.mail)-1] != m { // else a long backlog would be searched for each message
 		t.update(l)
 	}
 }
@@ -265,6 +267,43 @@ func (t *Table) Refresh(refresh func(*Mail) bool) {
 		l.mail = slices.DeleteFunc(l.mail, func(m *Mail) bool {
 			return (l.run == nil || !slices.Contains(l.run.Mail, m)) && !refresh(m)
 		})
+		t.update(l)
+	}
+}
+
+// Hasten lets due bring the oldest inbox mail of a lane forward, unless the lane has a run.
+func (t *Table) Hasten(key Key, due func(*Mail) time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	l := t.lanes[key]
+	if l == nil || l.run != nil {
+		return
+	}
+
+	if i := slices.IndexFunc(l.mail, func(m *Mail) bool { return m.Job == "" }); i >= 0 {
+		if sooner := due(l.mail[i]); sooner.Before(l.mail[i].Due) {
+			l.mail[i].Due = sooner
+			t.update(l)
+		}
+	}
+}
+
+// HastenAll ends the pauses of all lanes at now, and lets due bring forward all mail that no run has.
+func (t *Table) HastenAll(now time.Time, due func(*Mail) time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	waiting := slices.DeleteFunc(slices.Collect(maps.Values(t.lanes)), func(l *lane) bool { return len(l.mail) == 0 })
+	slices.SortFunc(waiting, func(a, b *lane) int { return cmp.Compare(a.mail[0].Seq, b.mail[0].Seq) }) // the oldest goes first
+
+	for _, l := range waiting {
+		if l.after.After(now) {
+			l.after = now
+		}
+		for _, m := range l.mail {
+			if l.run == nil || !slices.Contains(l.run.Mail, m) {
+				m.Due = due(m)
+			}
+		}
 		t.update(l)
 	}
 }

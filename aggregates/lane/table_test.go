@@ -81,7 +81,7 @@ func (w *world) waits(key lane.Key) (since time.Time, ok bool) {
 	if w.running(key) || w.holds[key.Conversation] != "" || len(w.open[key]) == 0 {
 		return since, false
 	}
-	if since = slices.MinFunc(w.open[key], func(a, b *lane.Mail) int { return a.Due.Compare(b.Due) }).Due; w.since[key].After(since) {
+	if since = w.open[key][0].Due; w.since[key].After(since) {
 		since = w.since[key]
 	}
 	return since, !since.After(w.now)
@@ -114,7 +114,7 @@ func (w *world) start() {
 
 func (w *world) check(r *lane.Run) {
 	overtakes := slices.ContainsFunc(w.open[r.Key], func(m *lane.Mail) bool {
-		return m.Attempts == 0 && !slices.Contains(r.Mail, m) && slices.ContainsFunc(r.Mail, func(n *lane.Mail) bool { return n.Seq > m.Seq && n.Attempts == 0 })
+		return !slices.Contains(r.Mail, m) && slices.ContainsFunc(r.Mail, func(n *lane.Mail) bool { return n.Seq > m.Seq })
 	})
 	for rule, broken := range map[string]bool{
 		"one run in a lane":          w.running(r.Key),

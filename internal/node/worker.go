@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -10,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/channel/schedule"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/lib/health"
 	"github.com/seat-tenure/tenure/internal/mail/idowner"
@@ -80,6 +82,9 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 		return role.Runner.NoOpening
 	}
 
+	worker.Hooks.Retry = func(_ context.Context, m events.Mail) (json.RawMessage, string) {
+		return schedule.Retry(n.company(), m)
+	}
 	worker.Hooks.Hider = n.hider
 	worker.Hooks.ParkedOwner = parked.ParkedOwner
 	worker.Hooks.Digests = n.mailDigests()

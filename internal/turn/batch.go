@@ -61,18 +61,16 @@ func (b *mailbox) nextBatch(ctx context.Context, waiting []*lane.Mail) (batch, e
 
 // openMail lists the open mail that waits for a turn.
 func (b *mailbox) openMail() (waiting []*lane.Mail) {
-	for _, o := range b.cursor().Open {
-		if b.waits(o) {
-			waiting = append(waiting, b.passed(o))
-		}
+	for o, due := range b.waitingMail() {
+		waiting = append(waiting, b.passed(o, due))
 	}
 	return waiting
 }
 
 // passed describes open mail to lane.Order.
-func (b *mailbox) passed(o events.OpenMail) *lane.Mail {
+func (b *mailbox) passed(o events.OpenMail, due time.Time) *lane.Mail {
 	_, yields := b.yielding[o.Seq]
-	return &lane.Mail{OpenMail: o, Due: b.due[o.Seq], Passed: true, Yields: yields}
+	return &lane.Mail{OpenMail: o, Due: due, Passed: true, Yields: yields}
 }
 
 // waits reports whether open mail waits for a turn, and not for a job or a reply.

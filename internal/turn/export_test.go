@@ -100,7 +100,7 @@ func AfterYielding(open []events.OpenMail, posts bool) (noted, holdsUp, yields b
 	}
 	b.forgetYielding(open)
 	noted = len(b.yielding) > 0
-	yields = slices.ContainsFunc(open, func(o events.OpenMail) bool { return b.passed(o).GivesWay(b.due[o.Seq]) })
+	yields = slices.ContainsFunc(open, func(o events.OpenMail) bool { return b.passed(o, b.due[o.Seq]).GivesWay(b.due[o.Seq]) })
 	return noted, b.behindYielding([]trigger{{seq: 2, mail: events.Mail{Conversation: "c"}}}, open), yields
 }
 

@@ -40,7 +40,8 @@ func (w *Worker) perform(ctx context.Context, a *attempt, o outcome, s step) dis
 	m, seqs := a.box.m, seqsOf(a.todo)
 	switch s {
 	case stepFail:
-		return w.record(ctx, m, commands.Settlement{Nak: seqs, Why: a.err.Error()}, nakked)
+		_, early := a.box.early[seqs[0]]
+		return w.record(ctx, m, commands.Settlement{Nak: seqs, Free: early, Why: a.err.Error()}, nakked)
 	case stepRefund:
 		return w.record(ctx, m, commands.Settlement{Nak: seqs, Free: true}, nakked)
 	case stepInterrupt:

@@ -90,6 +90,8 @@ type Hooks struct {
 	ParkedOwner func(ctx context.Context, handle string, epoch uint64, id string, before uint64) (_ mailid.Owner, parked bool, _ error)
 	// Digests tell a repeat of completed mail from other mail with its id.
 	Digests idowner.Digests
+	// Retry brings inbox mail that has had an attempt up to date with the company. It does not block.
+	Retry RefreshFunc
 	// NoOpening reports whether a seat's role wants nothing of its memory at the start of a turn. It does not block.
 	NoOpening func(handle string) bool
 

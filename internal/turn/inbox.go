@@ -40,6 +40,7 @@ type inbox struct {
 	lanes   atomic.Pointer[lanes] // nil while the seat runs one turn at a time; only the loop stores it
 
 	jobsChanged atomic.Bool // since lanes last asked which jobs hold conversations
+	revised     atomic.Bool // the company, since the loop last looked
 
 	wake, quiesce chan struct{} // one slot each, never closed
 	drops         chan drop     // unbuffered: the loop answers each drop that it takes
@@ -69,8 +70,13 @@ func (b *inbox) run(ctx context.Context, established <-chan struct{}) {
 	for _, box := range b.boxes {
 		box.restart()
 	}
+	b.hastenAll()
+
 	for {
 		m := b.fit(ctx)
+		if b.revised.Swap(false) {
+			b.hastenAll()
+		}
 		b.poll(ctx)
 		change := b.observe(ctx, m)
 		switch a := next(b.state, time.Now()); a.Verb {

@@ -165,7 +165,13 @@ func (l *lanes) sort(ctx context.Context, b *mailbox, msg events.Message) dispos
 		m.Message, l.cached = &msg, l.cached+size
 	}
 	b.reader.sorted++
-	l.table.Add(lane.KeyOf(mail.Conversation, msg.Seq), m)
+
+	key := lane.KeyOf(mail.Conversation, msg.Seq)
+	if m.Job == "" {
+		l.table.Hasten(key, func(oldest *lane.Mail) time.Time { return b.hasten(oldest.OpenMail, oldest.Due) })
+	}
+	l.table.Add(key, m)
+
 	return proceed
 }
 
@@ -220,4 +226,5 @@ func (l *lanes) forget(m *lane.Mail) {
 	}
 	l.cached -= sizeOf(m.Message)
 	l.boxOf(m).reader.sorted--
+	delete(l.boxOf(m).early, m.Seq)
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/aggregates/lane"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/lib/timing"
@@ -14,8 +13,9 @@ import (
 // laneRun is one run of a lane. Its goroutine owns it until it is among the results.
 type laneRun struct {
 	*lane.Run
-	box     *mailbox // see forRun
-	release []func() // of the limits
+	box      *mailbox // see forRun
+	release  []func() // of the limits
+	hastened int      // that of the lanes when it started
 
 	batch   batch
 	v       disposition
@@ -85,6 +85,13 @@ func (l *lanes) prepare(r *laneRun) {
 		from = l.boxOf(r.Mail[0])
 	}
 	r.box = from.forRun(r.Run)
+	r.hastened = l.hastened
+	if len(r.Mail) > 0 {
+		if regular, early := from.early[r.Mail[0].Seq]; early {
+			r.box.early = map[uint64]time.Time{r.Mail[0].Seq: regular}
+		}
+	}
+
 	b, s := r.box, l.idle[r.Key]
 	delete(l.idle, r.Key)
 	if b.posts, b.patience = s.posts, s.patience; r.Kind == lane.Post {
@@ -217,7 +224,10 @@ func (l *lanes) finish(r *laneRun) {
 		}
 		open := l.refresh(m)
 		if open && (r.v == nakked || r.v == aborted) && slices.Contains(tried, m.Seq) {
-			m.Due = now.Add(aggregates.Backoff(m.Attempts))
+			m.Due = l.boxOf(m).retryAt(m.OpenMail, now)
+			if r.hastened != l.hastened { // it has failed under the revision before
+				m.Due = l.boxOf(m).hasten(m.OpenMail, m.Due)
+			}
 		}
 		return open
 	})

@@ -37,6 +37,7 @@ type lanes struct {
 	heldBy   map[heldMail]bool // behind which the cursors hold mail
 	recent   recentWork
 	claims   mailid.Claims // of the mail in the table
+	hastened int           // how often all mail was
 	cached   int           // bytes of the messages in the table
 	leftover bool          // a run has left processes behind, so nothing starts beside them (H6)
 }

@@ -77,13 +77,12 @@ func (g *gate) turns() (n int) {
 	return n
 }
 
-// Revised makes the seats follow a change of their concurrency. It does not block.
+// Revised makes the seats follow a change of their concurrency, and try the mail that waits for a retry. It does not block.
 func (x *Inboxes) Revised() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, b := range x.inbox {
-		if b.lanes.Load() != nil || x.worker.concurrency(b.main.seat()) > 1 {
-			poke(b.wake)
-		}
+		b.revised.Store(true)
+		poke(b.wake)
 	}
 }

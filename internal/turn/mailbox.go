@@ -60,6 +60,7 @@ type mailbox struct {
 	tidiness
 	counting
 	due      map[uint64]time.Time // open messages and when they are tried (again)
+	early    map[uint64]time.Time // those of them that are tried before their time, with that time
 	missing  map[uint64]time.Time // those of them that the log lacks, and since when
 	yielding map[uint64]string    // those that let other conversations go first, with their own
 	owners   map[uint64]ownedID   // without lanes: those of them that were read to learn their ids
@@ -130,14 +131,8 @@ func (b *mailbox) state(holder string, now time.Time) boxState {
 	s.Stale = b.heldBy != "" && b.heldBy != holder
 	s.New = unread && b.head != nil
 	s.Unknown = !s.New && (unread || b.woken)
-	for _, o := range c.Open {
-		due, known := b.due[o.Seq]
-		if !known {
-			due = now
-		}
-		if b.waits(o) {
-			s.Due = earlier(s.Due, due)
-		}
+	for _, due := range b.waitingMail() {
+		s.Due = earlier(s.Due, cmp.Or(due, now))
 	}
 	if b.jobFailure.Load() != nil {
 		s.Post = now
@@ -157,6 +152,9 @@ func (b *mailbox) peek(ctx context.Context) disposition {
 func (b *mailbox) fetch(ctx context.Context, onlyNew bool) (batch, disposition) {
 	var waiting []*lane.Mail
 	if !onlyNew {
+		if err := b.noteFailed(ctx); err != nil {
+			return batch{}, b.afterRead(ctx, err)
+		}
 		waiting = b.openMail()
 	}
 	found, err := b.nextBatch(ctx, waiting)
@@ -275,13 +273,16 @@ func (b *mailbox) reschedule(found batch, v disposition) {
 	if v == nakked || v == aborted {
 		for _, msg := range found.msgs {
 			if o, is := aggregates.OpenMail(open, msg.Seq); is {
-				due[o.Seq] = now.Add(aggregates.Backoff(o.Attempts))
+				due[o.Seq] = b.retryAt(o, now)
 			}
 		}
 	}
 	b.due = due
 	b.forgetYielding(open)
-	maps.DeleteFunc(b.missing, func(seq uint64, _ time.Time) bool { _, open := due[seq]; return !open })
+
+	settled := func(seq uint64, _ time.Time) bool { _, open := due[seq]; return !open }
+	maps.DeleteFunc(b.missing, settled)
+	maps.DeleteFunc(b.early, settled)
 }
 
 // free releases the mail that is held behind a job.

@@ -120,7 +120,7 @@ func TestWhichMailThatHasYieldedHoldsUpItsConversation(t *testing.T) {
 		"it waits for a limit":      {open: []events.OpenMail{{Seq: 1, Interrupted: true}}, noted: true, holdsUp: true, yields: true},
 		"it is behind a job":        {open: []events.OpenMail{{Seq: 1, Run: "r1"}}, noted: true, yields: true},
 		"its reply is being posted": {open: []events.OpenMail{{Seq: 1}}, posts: true, noted: true, yields: true},
-		"it has failed since":       {open: []events.OpenMail{{Seq: 1, Attempts: 1}}, yields: true},
+		"it has failed since":       {open: []events.OpenMail{{Seq: 1, Attempts: 1}}, noted: true, holdsUp: true, yields: true},
 		"it is settled":             {},
 	} {
 		if noted, holdsUp, yields := turn.AfterYielding(c.open, c.posts); noted != c.noted || holdsUp != c.holdsUp || yields != c.yields {

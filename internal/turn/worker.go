@@ -187,7 +187,7 @@ type disposition int
 const (
 	proceed   disposition = iota // nothing is decided yet
 	acked                        // settled for good
-	nakked                       // to come again after a backoff, behind newer mail
+	nakked                       // to come again after a backoff; its conversation waits for it
 	aborted                      // the same, because the turn's job could not be stored
 	held                         // left open without an attempt; read on
 	deferred                     // nothing settled; stop reading until a renewal succeeds

@@ -1,6 +1,8 @@
 package turn
 
 import (
+	"context"
+	"iter"
 	"maps"
 	"time"
 
@@ -10,8 +12,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
 
-// This file lets other conversations go first after a provider has interrupted a turn. The mailbox notes which mail
-// yields. A lane then waits as a whole. Without lanes, the mailbox keeps each conversation in order itself.
+// This file lets other conversations go first after a turn has failed, or a provider has interrupted it. The mailbox notes which
+// mail yields. A lane then waits as a whole. Without lanes, the mailbox keeps each conversation in order itself.
 
 // interrupt makes the seat or the attempt's conversation wait, as its WaitError asks.
 func (a *attempt) interrupt() {
@@ -47,13 +49,62 @@ func (b *mailbox) yieldsUntil() (until time.Time) {
 	return until
 }
 
-// behindYielding makes the triggers wait if earlier mail of their conversation yields, and reports whether some does. They
-// become due together with that mail, which then runs first because of its position.
-func (b *mailbox) behindYielding(todo []trigger, open []events.OpenMail) bool {
-	earlier, found := b.yieldingBefore(todo[0].mail.Conversation, todo[0].seq, open)
-	if found {
-		b.yield(todo, b.due[earlier])
+// noteFailed makes inbox mail that has failed yield. It reads that mail once in a tenure, to learn its conversation.
+func (b *mailbox) noteFailed(ctx context.Context) error {
+	if b.m.Box != events.Inbox {
+		return nil
 	}
+
+	for _, o := range b.cursor().Open {
+		if _, noted := b.yielding[o.Seq]; noted || !lane.Failed(o) {
+			continue
+		}
+
+		msg, there, err := b.reread(ctx, o.Seq)
+		if err != nil {
+			return err
+		}
+		if there { // else it is looked after when it is due
+			mail, _ := events.DecodeMail(b.worker.Subjects, msg) // unreadable mail has no conversation
+			b.yield([]trigger{{o.Seq, mail}}, b.due[o.Seq])
+		}
+	}
+
+	return nil
+}
+
+// waitingMail lists the open mail that waits for a turn, and from when. Inbox mail that yields is due no sooner than the
+// earlier mail of its conversation, which then runs first because of its position.
+func (b *mailbox) waitingMail() iter.Seq2[events.OpenMail, time.Time] {
+	return func(each func(events.OpenMail, time.Time) bool) {
+		latest := map[string]time.Time{}
+		for _, o := range b.cursor().Open {
+			if !b.waits(o) {
+				continue
+			}
+
+			due := b.due[o.Seq]
+			if conversation := b.yielding[o.Seq]; conversation != "" && b.m.Box == events.Inbox {
+				due = timing.Later(due, latest[conversation])
+				latest[conversation] = due
+			}
+			if !each(o, due) {
+				return
+			}
+		}
+	}
+}
+
+// behindYielding makes the triggers yield if earlier mail of their conversation does, and reports whether some does. That
+// mail is then tried early.
+func (b *mailbox) behindYielding(todo []trigger, open []events.OpenMail) bool {
+	seq, found := b.yieldingBefore(todo[0].mail.Conversation, todo[0].seq, open)
+	if found {
+		first, _ := aggregates.OpenMail(open, seq)
+		b.due[seq] = b.hasten(first, b.due[seq])
+		b.yield(todo, time.Now())
+	}
+
 	return found
 }
 
@@ -71,10 +122,10 @@ func (b *mailbox) yieldingBefore(conversation string, seq uint64, open []events.
 	return 0, false
 }
 
-// forgetYielding drops the mail that is settled, or has failed since.
+// forgetYielding drops the mail that is settled.
 func (b *mailbox) forgetYielding(open []events.OpenMail) {
 	maps.DeleteFunc(b.yielding, func(seq uint64, _ string) bool {
-		o, is := aggregates.OpenMail(open, seq)
-		return !is || lane.Failed(o)
+		_, is := aggregates.OpenMail(open, seq)
+		return !is
 	})
 }

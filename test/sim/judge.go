@@ -108,7 +108,6 @@ type Judge struct {
 	arrivals      map[uint64]time.Time // by position in MAIL
 	contested     map[uint64]bool      // mail that has the id of another conversation, by position
 	mails         map[uint64]letter    // the same
-	failed        map[letter]bool      // an attempt on it ended, and left it open
 	conversations map[letter][]Deed    // their turns, by seat and conversation
 	calls         map[letter]time.Time
 	serving       []*serverCall
@@ -182,7 +181,7 @@ func NewJudge(ttl time.Duration) *Judge {
 		naps:     map[events.Incarnation][]time.Time{},
 		memories: map[string]*memory{}, episodes: map[letter]bool{}, works: map[letter]string{},
 		questions: map[letter]*question{}, jobs: map[string]*jobHistory{}, drops: map[uint64]time.Time{},
-		contested: map[uint64]bool{}, arrivals: map[uint64]time.Time{}, mails: map[uint64]letter{}, failed: map[letter]bool{}, conversations: map[letter][]Deed{},
+		contested: map[uint64]bool{}, arrivals: map[uint64]time.Time{}, mails: map[uint64]letter{}, conversations: map[letter][]Deed{},
 		calls: map[letter]time.Time{}, caps: map[string]*turnCap{},
 		concurrency: map[uint64]map[string]int{}, adoptions: map[events.Incarnation][]adoption{}, takings: newTakings(),
 		erased: erased{tokens: map[string]bool{}, chains: map[letter]string{}, episodes: map[letter]bool{}},

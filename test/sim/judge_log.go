@@ -160,9 +160,6 @@ func (j *Judge) cursor(e events.CursorEvent, landed time.Time) {
 		j.tookOver(takeover{handle, now.Epoch, "cursors"}, landed)
 	}
 	for _, o := range now.Open {
-		if o.Attempts > 0 && !o.Running && !o.Interrupted {
-			j.failed[j.mails[o.Seq]] = true
-		}
 		was := openAt(before.Open, o.Seq)
 		if o.Attempts <= was.Attempts {
 			continue

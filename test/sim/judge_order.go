@@ -9,7 +9,7 @@ import (
 )
 
 // checkOrder checks that no later mail of its conversation has had a turn without the mail of a turn. Mail comes behind
-// newer mail only if it failed (D1), went unrecorded, or was kept and then parked.
+// newer mail only if it went unrecorded, or was parked.
 func (j *Judge) checkOrder(d Deed) {
 	if !slices.IsSorted(d.Seqs) {
 		j.fault("%v, with its mail in the order %v", d, d.Seqs)
@@ -26,7 +26,7 @@ func (j *Judge) checkOrder(d Deed) {
 		mail := letter{d.Seat, d.Mails[i]}
 		// What runs after kept mail was parked is its sender's repeat. That has a new place, or the old one if it was kept too.
 		eitherPlace := j.takings.kept[mail] && j.parked[mail] != ""
-		if j.failed[mail] || j.unrecorded(mail) || eitherPlace {
+		if j.unrecorded(mail) || eitherPlace {
 			continue
 		}
 		if i > 0 && seq < d.Seqs[i-1] {

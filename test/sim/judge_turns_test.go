@@ -56,7 +56,7 @@ func TestJudgeOfConversations(t *testing.T) {
 			c.cursor(1, 1, alpha, events.OpenMail{Seq: 2, Attempts: 1})
 			c.Ended(c.begin(2, 3, "a"))
 			c.begin(3, 2, "a")
-		}, ""},
+		}, "had been overtaken"},
 		"an answer beside its question": {func(c court) {
 			c.Asks(c.begin(2, 2, ""), "why?")
 			answer := c.attempt(3, 3, "")

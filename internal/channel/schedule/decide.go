@@ -9,6 +9,7 @@
 package schedule
 
 import (
+	"encoding/json"
 	"strings"
 	"time"
 
@@ -41,6 +42,22 @@ func Mail(handle string, s company.Schedule, id string) events.Mail {
 		Handle: handle, Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Conversation: s.Conversation, Data: s.Data,
 		Baggage: events.Baggage{ReplyTo: company.ReplyAddress(s.PostTo)},
 	}
+}
+
+// Retry returns the data with which mail is tried again under c, or why it is not. The mail of a due time follows its schedule,
+// and all other mail stays as it is.
+func Retry(c company.Company, m events.Mail) (data json.RawMessage, outdated string) {
+	name := events.ScheduleOf(m.ID)
+	if _, seated := c.Role(m.Handle); !seated || m.Actor != "" || !isDueMail(name, m.ID) {
+		return m.Data, ""
+	}
+
+	s, found := c.Schedule(m.Handle, name)
+	if !found {
+		return m.Data, "its schedule was removed"
+	}
+
+	return s.Data, ""
 }
 
 func mailID(name string, due time.Time) string {
