@@ -149,6 +149,8 @@ func (s *Shell) again(p events.MailParked, position uint64) events.Write {
 			h[key] = values
 		}
 	}
+	delete(h, events.HeaderRestored) // a person has decided
+
 	of := strconv.FormatUint(position, 10)
 	h.Set(events.HeaderReplayOf, of)
 	h.Set(events.HeaderMsgID, events.MailMsgID(p.Handle, p.Mailbox, p.EventID, "replay-"+of))

@@ -31,6 +31,8 @@ type Mail struct {
 	Baggage    Baggage
 	// Attachments lists the files that came with the mail, also those that were left out.
 	Attachments []Attachment
+	// Restored says that a fleet which was lost may have handled the mail. It is parked for a person to decide.
+	Restored bool
 }
 
 // From returns who wrote the mail: the sender, else the seat that sent it, "" if that is not
@@ -72,6 +74,8 @@ const (
 	HeaderQuestions    = "questions"
 	// HeaderReplayOf is the position in DEAD that replayed mail comes from.
 	HeaderReplayOf = "replay-of"
+	// HeaderRestored is "true" if Mail.Restored is set.
+	HeaderRestored = "restored"
 	// HeaderMsgID is the broker's dedupe id; on mail only (docs/design/event-log.md).
 	HeaderMsgID = "Nats-Msg-Id"
 )
@@ -153,6 +157,9 @@ func EncodeMail(s Subjects, m Mail, sendAttempt string) (Write, error) {
 			h.Set(key, value)
 		}
 	}
+	if m.Restored {
+		h.Set(HeaderRestored, "true")
+	}
 	m.Baggage.encode(h)
 	return Write{Subject: s.Mail(m.Handle, m.Mailbox), Header: h, Data: m.Data}, nil
 }
@@ -187,7 +194,7 @@ func DecodeMail(s Subjects, msg Message) (Mail, error) {
 		Handle: handle, Mailbox: Mailbox(box), ID: msg.Header.Get(HeaderID), Type: msg.Header.Get(HeaderType),
 		Conversation: msg.Header.Get(HeaderConversation), Source: msg.Header.Get(HeaderSource), Data: msg.Data,
 		Sender: msg.Header.Get(HeaderSender), SenderName: msg.Header.Get(HeaderSenderName), Baggage: decodeBaggage(msg.Header),
-		Attachments: decodeAttachments(msg.Header),
+		Attachments: decodeAttachments(msg.Header), Restored: msg.Header.Get(HeaderRestored) == "true",
 	}
 	// Episodes keep these for long, and a header's value pins the text of all headers.
 	m.ID, m.Conversation, m.Sender = strings.Clone(m.ID), strings.Clone(m.Conversation), strings.Clone(m.Sender)

@@ -210,6 +210,24 @@ func Stick(j Record, why string, now time.Time) Record {
 	return post(j, fmt.Sprintf("%s.%d.stuck", j.ID(), j.Round))
 }
 
+// GoesOn reports whether j launches, publishes or resumes without a further word from a person.
+func GoesOn(j Record) bool {
+	return Open(j) && j.State != events.JobWaiting && j.State != events.JobStuck
+}
+
+// Restored makes j stuck, because a fleet that was lost may have finished it. Its customer is told nothing, since she may have had
+// her reply. A command that runs is stopped, and a retry launches it again.
+func Restored(j Record, now time.Time) Record {
+	if j.State == events.JobRunning && !j.Queued {
+		j = ReleaseSandbox(j)
+	}
+
+	stuck := Stick(j, "it was restored from a backup, and the fleet that was lost may have finished it; retry it if that has not", now)
+	stuck.Post = j.Post
+
+	return stuck
+}
+
 // End ends j. Seats that asked get j.Reply, or why there is none. An ended job stays as it is.
 func End(j Record, end events.JobEnd, why string, now time.Time) Record {
 	if j.State == events.JobEnded {

@@ -48,6 +48,7 @@ func (r *Restorer) Load(ctx context.Context, from Restoration, st events.Stream,
 		metadata[metaFormat], metadata[metaRestoreID] = formatRestoring, from.ID
 		metadata[metaTTL] = strconv.FormatInt(r.j.ttl.Milliseconds(), 10)
 		metadata[metaFloor] = strconv.FormatUint(from.EpochFloor, 10)
+		metadata[metaLostUntil] = from.LostUntil.UTC().Format(time.RFC3339Nano)
 		metadata[metaTakenAt] = from.TakenAt.UTC().Format(time.RFC3339Nano)
 	}
 	cfg := r.j.streams[st].config(r.j.replicas, metadata)

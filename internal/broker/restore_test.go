@@ -40,7 +40,7 @@ func TestInterruptedRestoreNeverOpens(t *testing.T) {
 	b.Delete(t, b.Config())
 
 	then, all := time.Now().Add(-time.Hour).UTC(), streams.At(level.Base)
-	from := broker.Restoration{ID: "one", TakenAt: then, EpochFloor: 4711}
+	from := broker.Restoration{ID: "one", TakenAt: then, EpochFloor: 4711, LostUntil: then.Add(time.Hour)}
 	message := func(st events.Stream, seq uint64) events.Message {
 		return events.Message{Stream: st, Seq: seq, At: then, Subject: stale.Subjects().Marker(st, "m"), Header: events.Header{"a": {"1", "2"}}, Data: []byte{0}}
 	}

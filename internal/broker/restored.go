@@ -18,6 +18,7 @@ const (
 	metaCreatedAt = "tenure_created_at" // of the original; replicas disagree about the restored stream's own
 	metaFloor     = "tenure_epoch_floor"
 	metaTakenAt   = "tenure_taken_at"
+	metaLostUntil = "tenure_lost_until"
 	metaRestoreID = "tenure_restore_id"
 
 	formatRestoring = "restoring"
@@ -36,6 +37,8 @@ type Restoration struct {
 	ID         string // unique
 	TakenAt    time.Time
 	EpochFloor uint64 // no claim takes a lower epoch (L2)
+	// LostUntil is when the fleet that was lost stopped at the latest. It is zero if that did nothing after its backup.
+	LostUntil time.Time
 }
 
 // RestorationOf returns the restoration that the store found when it was opened.
@@ -52,8 +55,10 @@ func readRestoration(metadata map[string]string) (Restoration, error) {
 	if err != nil {
 		return Restoration{}, refuse("FLEET's metadata has no epoch under %s (found %q)", metaFloor, metadata[metaFloor])
 	}
-	takenAt, _ := time.Parse(time.RFC3339Nano, metadata[metaTakenAt]) // only shown
-	return Restoration{metadata[metaRestoreID], takenAt, floor}, nil
+	takenAt, _ := time.Parse(time.RFC3339Nano, metadata[metaTakenAt])     // only shown
+	lostUntil, _ := time.Parse(time.RFC3339Nano, metadata[metaLostUntil]) // release 0.6.0 wrote none
+
+	return Restoration{metadata[metaRestoreID], takenAt, floor, lostUntil}, nil
 }
 
 // createdAt returns when the stream was first created, before any restore.

@@ -348,6 +348,7 @@ func TestStoredCheckpointIsInABackup(t *testing.T) {
 		d.shop().check(err)
 		plan, err := verified.Plan(seattest.Prefix, "the disks are lost", 0, time.Now())
 		d.shop().check(err)
+		plan.StoppedAt = plan.TakenAt // so that its job goes on
 		d.Fleet = seattest.New(t, d.TTL)
 		d.shop().check(plan.Load(t.Context(), bytes.NewReader(file.Bytes()), d.Conn, ""))
 

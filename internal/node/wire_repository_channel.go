@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
@@ -27,7 +28,7 @@ func (n *Node) wireRepositoryChannel(
 
 	pollers := &repository.Pollers{
 		Forges: forges, Company: n.company, Send: n.shell.Send, Fence: channels.Fence, Source: string(n.self), Log: n.Log, Health: report,
-		Revisions: scheduledFleet{n},
+		Revisions: scheduledFleet{n}, LostUntil: broker.RestorationOf(n.Store).LostUntil,
 		EndQuestion: func(ctx context.Context, handle string, epoch uint64, key string) error {
 			return channels.EndQuestion(ctx, handle, epoch, key) // wireJobs sets it later
 		},

@@ -20,6 +20,7 @@ import (
 // wireSchedules fires schedules. Its duty is claimed only while the company has some, so other fleets pay nothing for it.
 func (n *Node) wireSchedules(posture *posture.Monitor) module {
 	s := &schedule.Scheduler{Fleet: scheduledFleet{n}, Writer: n.shell, TTL: n.Store.LeaseTTL(), Now: time.Now, Log: n.Log}
+	s.LostUntil = broker.RestorationOf(n.Store).LostUntil
 	scheduled := perRevision(n, func(c company.Company) bool {
 		return slices.ContainsFunc(c.Roles, func(r company.Role) bool { return len(r.Schedules) > 0 })
 	})

@@ -22,6 +22,9 @@ func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, b batch, all []
 	if done, v = w.parkCompletedForOthers(ctx, in, b, done, len(all)); v != proceed {
 		return nil, v
 	}
+	if fresh, v = in.parkRestored(ctx, b, fresh, slices.Concat(seen, seqsOf(all))); v != proceed {
+		return nil, v
+	}
 	if fresh, v = in.skipParked(ctx, fresh, slices.Concat(seen, seqsOf(all))); v != proceed {
 		return nil, v
 	}

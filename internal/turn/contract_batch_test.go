@@ -81,7 +81,7 @@ func contractUnfinishedBatch(t *testing.T, f *mailFleet) {
 }
 
 // contractSingles: after two failures of a batch its members run singly, so that
-// the bad one goes on alone and the others are done.
+// the bad one goes on alone, and they keep their order.
 func contractSingles(t *testing.T, f *mailFleet) {
 	f.send("dev", "c", "good1", "bad", "good2")
 	a := &agent{}
@@ -94,7 +94,7 @@ func contractSingles(t *testing.T, f *mailFleet) {
 		return runner.Reply{JSON: []byte(`{}`)}, nil
 	})
 	f.sit("dev", a)
-	f.ran(a, "good1+bad+good2", "good1+bad+good2", "good1", "bad", "good2", "bad")
+	f.ran(a, "good1+bad+good2", "good1+bad+good2", "good1", "bad", "bad", "good2")
 	f.settled("dev")
 }
 

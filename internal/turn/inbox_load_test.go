@@ -74,8 +74,8 @@ func TestNewHolderTriesFailedMailSoon(t *testing.T) {
 }
 
 // TestRunnerThatCrashesIsParkedWithItsHistory proves that a message whose runner
-// fails 25 times is parked with how it ended and why, counted, while the seat's
-// other mail, of the same conversation and of others, flows.
+// fails 25 times is parked with how it ended and why, counted, while the mail of other
+// conversations flows. That of its own runs afterwards.
 func TestRunnerThatCrashesIsParkedWithItsHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fleetOf(t)
@@ -92,11 +92,15 @@ func TestRunnerThatCrashesIsParkedWithItsHistory(t *testing.T) {
 			f.Advance(time.Minute)
 			sayIn(t, f, []string{"c", "d", ""}[n%3], fmt.Sprint("good", n))
 			f.Advance(10 * time.Second)
-			if _, ok := completed(t, f, fmt.Sprint("good", n)); !ok {
-				t.Fatalf("after %d minutes the seat's other mail does not flow", n+1)
+			if _, done := completed(t, f, fmt.Sprint("good", n)); done == (n%3 == 0) {
+				t.Fatalf("after %d minutes the newest mail is done: %t", n+1, done)
 			}
 		}
 		f.Advance(8 * time.Hour)
+		if _, done := completed(t, f, "good18"); !done {
+			t.Error("its conversation does not go on")
+		}
+
 		p := parked(f)
 		if len(p) != 1 || p[0].EventID != "bad" || p[0].Attempts != runner.MaxAttempts {
 			t.Fatalf("parked: %+v", p)

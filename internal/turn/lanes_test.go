@@ -93,10 +93,11 @@ func TestLanesShareWritesOfTheCursor(t *testing.T) {
 	})
 }
 
-func TestLanesRetryBehindNewerMail(t *testing.T) {
+func TestLanesRetryBeforeNewerMail(t *testing.T) {
 	withWide(t, 4, func(w *wide) {
+		var mended atomic.Bool
 		w.onTurn(func(_ context.Context, req runner.Request, _ runner.Calls) error {
-			if slices.ContainsFunc(req.Events, func(e runner.TriggerEvent) bool { return e.ID == "a1" }) && req.Attempt < 4 {
+			if req.Events[0].ID == "a1" && !mended.Load() {
 				return errors.New("no")
 			}
 			return nil
@@ -105,19 +106,19 @@ func TestLanesRetryBehindNewerMail(t *testing.T) {
 		w.pass(500 * time.Millisecond)
 		w.want("a1", "a1")
 		w.say("a2", "b1")
-		w.want("a2", "b1")
-		w.pass(900 * time.Millisecond)
-		w.say("a3")
-		w.set(3) // the backoff is kept
-		w.pass(100 * time.Millisecond)
-		w.want("a3") // a1 is due, too, and runs alone
-		w.pass(time.Second)
+		w.want("a1", "b1")
+		w.pass(time.Second) // the early attempt has not moved this one
 		w.want("a1")
-		w.set(1)
+
+		w.set(1) // a revision brings an early attempt, and the backoff outlasts the lanes
+		w.want("a1")
+		mended.Store(true)
 		w.pass(1999 * time.Millisecond)
 		w.want()
 		w.pass(time.Millisecond)
 		w.want("a1")
+		w.pass(time.Second)
+		w.want("a2")
 		w.wantSettled()
 	})
 }

@@ -255,7 +255,7 @@ func TestMailWithoutAConversationWaitsForNoOther(t *testing.T) {
 	})
 }
 
-func TestMailThatFailsAfterALimitHoldsUpItsConversationNoLonger(t *testing.T) {
+func TestMailThatFailsAfterALimitHoldsUpOnlyItsConversation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		status := http.StatusTooManyRequests
 		h := openHelpdesk(t, 1, func(_ context.Context, request string) *http.Response {
@@ -268,7 +268,9 @@ func TestMailThatFailsAfterALimitHoldsUpItsConversationNoLonger(t *testing.T) {
 		h.write("a.1", longList)
 		h.expect(time.Minute, "", "a.1")
 		h.write("a.2", "Hello")
-		h.expect(time.Second, events.OutcomeDone, "a.2")
+		h.write("b.1", "Hello")
+		h.expect(time.Second, events.OutcomeDone, "b.1")
+		h.expect(time.Minute, "", "a.2")
 	})
 }
 

@@ -257,7 +257,7 @@ func (c callOfA1) Unreturned(ctx context.Context, t commands.Tenure, thread stri
 	return call, epoch, found && !slices.Contains(mail, "a1")
 }
 
-func TestFailedMailTakesNonePastMailThatWaitsForACall(t *testing.T) {
+func TestMailThatFailedDuringItsCallKeepsItsPlace(t *testing.T) {
 	withWide(t, 1, func(w *wide) {
 		var turns atomic.Int32
 		w.onTurn(func(context.Context, runner.Request, runner.Calls) error {
@@ -268,7 +268,7 @@ func TestFailedMailTakesNonePastMailThatWaitsForACall(t *testing.T) {
 		})
 
 		w.play("8s a1 400ms a2 pause 200ms b1 a3 b2 resume 2m")
-		if got := strings.Join(w.began(), " "); got != "a1 b1+b2 a1 b1+b2 a2+a3" {
+		if got := strings.Join(w.began(), " "); got != "a1 b1+b2 a1+a2+a3 b1+b2" {
 			w.t.Errorf("it ran %s", got)
 		}
 	}, func(w *turn.Worker) { w.Memory = callOfA1{} })

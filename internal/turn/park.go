@@ -25,17 +25,48 @@ func (w *Worker) park(ctx context.Context, b *mailbox, msg events.Message, mail 
 	if v != acked {
 		return v
 	}
-	w.parked()
-	w.Log.Error(logParked, keySeat, p.Handle, keyEpoch, p.Epoch, "mail_seq", msg.Seq, "event", mail.ID,
-		"do", "tenure inbox parked "+p.Handle+" says why; mend what sent it or what runs it, then replay or drop it")
-	if mail.ID != "" {
-		w.report(ctx, m, mail.ID, events.SkipParked, "") // the parked mail says why
-	}
+	w.announceParked(ctx, m, p)
+
 	return b.apologize(ctx, trigger{msg.Seq, mail}, events.OutcomeFailed, p.Reason, nil)
+}
+
+func (w *Worker) announceParked(ctx context.Context, m *commands.Mailbox, p events.MailParked) {
+	w.parked()
+	w.Log.Error(logParked, keySeat, p.Handle, keyEpoch, p.Epoch, "mail_seq", p.MailSeq, "event", p.EventID,
+		"do", "tenure inbox parked "+p.Handle+" says why; mend what sent it or what runs it, then replay or drop it")
+	if p.EventID != "" {
+		w.report(ctx, m, p.EventID, events.SkipParked, "") // the parked mail says why
+	}
 }
 
 func (w *Worker) parkUnreadable(ctx context.Context, b *mailbox, msg events.Message, mail events.Mail, err error) disposition {
 	return w.park(ctx, b, msg, mail, "it cannot be read: "+err.Error())
+}
+
+// whyRestored is the reason of mail that parkRestored parks.
+const whyRestored = "it came before a restore, and the fleet that was lost may have handled it; replay it if that has not"
+
+// parkRestored parks the triggers that a lost fleet may have handled, and returns the rest with proceed. Neither a customer nor a
+// seat that asked is told, because they may have had their answers. read lists all that was read for their batch.
+func (b *mailbox) parkRestored(ctx context.Context, found batch, all []trigger, read []uint64) (rest []trigger, v disposition) {
+	w := b.worker
+	for _, t := range all {
+		if !t.mail.Restored {
+			rest = append(rest, t)
+			continue
+		}
+
+		p, v := w.setAside(ctx, b.m, found.message(t.seq), events.Mail{ID: t.mail.ID}, whyRestored) // without its questions
+		if v == acked {
+			w.announceParked(ctx, b.m, p)
+			v = w.record(ctx, b.m, commands.Settlement{Ack: []uint64{t.seq}, Seen: upTo(t.seq, slices.Clone(read))}, acked)
+		}
+		if v != acked {
+			return nil, v
+		}
+	}
+
+	return rest, proceed
 }
 
 // apologize settles mail that gets no turn. Mail with a reply address is held instead until its apology is

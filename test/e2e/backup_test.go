@@ -60,8 +60,9 @@ func (s logServers) start(t *testing.T, args ...string) []*running {
 	return all
 }
 
-func (s logServers) restore(t *testing.T, file string) []*running {
-	return append(s[:1].launch(t, "backup", "restore", "--file", file, "--reason", "test"), s[1:].launch(t, "backup", "restore", "--join")...)
+func (s logServers) restore(t *testing.T, file string, flags ...string) []*running {
+	first := append([]string{"backup", "restore", "--file", file, "--reason", "test"}, flags...)
+	return append(s[:1].launch(t, first...), s[1:].launch(t, "backup", "restore", "--join")...)
 }
 
 func wantExits(t *testing.T, all []*running, code int, said string) {
@@ -110,7 +111,7 @@ func TestBackupOntoOneServerAndThree(t *testing.T) {
 		if len(servers) > 1 {
 			interruptRestores(t, servers, file)
 		}
-		wantExits(t, servers.restore(t, file), 0, "restored into /")
+		wantExits(t, servers.restore(t, file, "--stopped-at", "2000-01-01T00:00:00Z"), 0, "restored into /") // so that the open hops run
 		effects.Write("effects", "")
 		nodes := servers.start(t)
 		fleettest.Eventually(t, time.Minute, "both chains end", func() bool {

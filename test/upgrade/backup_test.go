@@ -25,7 +25,7 @@ func TestBackupOfTheSecondRelease(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(n.dir, "n.data")); err != nil {
 		t.Fatal(err)
 	}
-	backup("restore", "--reason", "test")
+	backup("restore", "--reason", "test", stoppedAtBackup)
 	if out, err := run(t.Context(), n.dir, append([]string{second.program()}, n.flags...)...); err == nil || !strings.Contains(err.Error(), "format is 2") {
 		t.Errorf("the release knows no epoch floor, and must refuse the restored log: %v\n%s", err, out)
 	}
@@ -33,6 +33,9 @@ func TestBackupOfTheSecondRelease(t *testing.T) {
 	n.wantMail(second)
 	n.await("memory recall keeper ferry", "leaves at noon")
 }
+
+// stoppedAtBackup has a restored fleet finish the open work of its backup, which it would otherwise park.
+const stoppedAtBackup = "--stopped-at=2000-01-01T00:00:00Z"
 
 // backUpAndRestore has the node's release back up its running fleet. This build restores that on an empty disk, starts,
 // and writes a backup. If there is a way back, the release can read that.
@@ -44,7 +47,7 @@ func (n *node) backUpAndRestore(restoreFlags ...string) {
 		n.t.Fatal(err)
 	}
 
-	restore := []string{current.program(), "backup", "restore", "--data-dir", "n.data", "--file", "backup", "--reason", "test"}
+	restore := []string{current.program(), "backup", "restore", "--data-dir", "n.data", "--file", "backup", "--reason", "test", stoppedAtBackup}
 	must(n.t, n.dir, append(restore, restoreFlags...)...)
 	n.start(current).ready().do("backup create --file restored")
 	must(n.t, n.dir, release.wayBack().program(), "backup", "verify", "--file", "restored")

@@ -56,7 +56,7 @@ func TestStoredBackupRestoresWhole(t *testing.T) {
 
 	n := fixtureNode(t)
 	must(t, n.dir, current.program(), "backup", "verify", "--file", "fleet.backup")
-	must(t, n.dir, current.program(), "backup", "restore", "--data-dir", "n.data", "--file", "fleet.backup", "--reason", "test")
+	must(t, n.dir, current.program(), "backup", "restore", "--data-dir", "n.data", "--file", "fleet.backup", "--reason", "test", stoppedAtBackup)
 	n.start(current).ready()
 	n.wantWhole()
 }

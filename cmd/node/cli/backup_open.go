@@ -13,23 +13,28 @@ import (
 // maxOpenRows is how much open work a restore lists as text.
 const maxOpenRows = 50
 
-// warnOfRepeats says how much work runs again, and what keeps it from repeating its calls.
-func warnOfRepeats(w io.Writer, f *backup.File) {
-	jobs := 0
-	for _, work := range f.Open {
-		if work.Job != "" {
+// noteOpenWork says how much work is parked, and what keeps the rest from repeating its calls.
+func noteOpenWork(w io.Writer, f *backup.File, open []backup.OpenWork) {
+	var mail, jobs int
+	for _, work := range open {
+		switch {
+		case !work.Parked:
+		case work.Job != "":
 			jobs++
+		default:
+			mail++
 		}
 	}
-	fmt.Fprintf(w, "note: the backup has %s and %s open, which will run again; so will mail that came since and is delivered again\n",
-		display.Count(len(f.Open)-jobs, "mail"), display.Count(jobs, "job"))
+	if mail+jobs > 0 {
+		fmt.Fprintf(w, "note: %s will be parked and %s stuck, because the old fleet may have finished them; "+
+			"`tenure inbox replay` and `tenure job retry` run those that it has not\n", display.Count(mail, "mail"), display.Count(jobs, "job"))
+	}
 
 	switch q := f.Sequel; {
 	case q == nil:
-		fmt.Fprintln(w, "warning: without an archive, the restore cannot know which calls were made since the backup, so that work may repeat them; "+
-			"if the fleet had an archive, name it with --archive")
+		fmt.Fprintln(w, "note: if the fleet had an archive, name it with --archive: it knows the calls and the erasures since the backup")
 	case f.Header.Backup.Level < level.Three:
-		fmt.Fprintln(w, "warning: a fleet at this backup's feature level cannot be told of the archive's calls, so that work may repeat them")
+		fmt.Fprintln(w, "note: a fleet at this backup's feature level cannot be told of the archive's calls")
 	case len(q.Calls) > 0:
 		fmt.Fprintln(w, "note: the archive's calls count as earlier attempts of their work: an agent's repeat is refused until it asks again, "+
 			"and whoever is asked to approve one is warned; nodes of an earlier release do not know them")
@@ -48,14 +53,18 @@ func printOpen(out output, open []backup.OpenWork) error {
 
 	var rows [][]string
 	for _, w := range open[:min(len(open), maxOpenRows)] {
-		rows = append(rows, []string{w.Seat, display.Text(cmp.Or(w.Job, "mail "+w.Mail))})
+		then := "goes on"
+		if w.Parked {
+			then = "waits for you"
+		}
+		rows = append(rows, []string{w.Seat, display.Text(cmp.Or(w.Job, "mail "+w.Mail)), then})
 	}
 
-	title := "work that will run again"
+	title := "open work"
 	if len(open) > len(rows) {
 		title += fmt.Sprintf(" (%d of %d; -o json lists all)", len(rows), len(open))
 	}
 	fmt.Fprintf(out.w, "\n%s:\n", title)
 
-	return out.table([]string{"SEAT", "WORK"}, rows)
+	return out.table([]string{"SEAT", "WORK", "THEN"}, rows)
 }

@@ -42,14 +42,15 @@ of a cluster. All exit when the restore has finished; then start the nodes as us
 command reads the node's configuration as "tenure run" does. It overwrites nothing but an
 unfinished restore, which no node serves.
 
-Mail accepted after the backup is lost, and work done after it may repeat. The command
-prints a floor, and all new epochs are at or above it. A restore does not stop the old
-fleet, so make sure that it no longer runs anywhere.
+Mail accepted after the backup is lost. The command prints a floor, and all new epochs are at
+or above it. A restore does not stop the old fleet, so make sure that it no longer runs anywhere.
 
-E-mail that arrived between the backup and the restore is parked, because the old fleet may
-have answered it. With --stopped-at, what arrived after that time is answered as usual.
+Work that the old fleet may have done waits for you. Mail that was open at the backup is parked,
+and jobs that were under way are stuck. E-mail, events in repositories and due times of schedules
+from before the restore are parked too. With --stopped-at, what came after that time runs as
+usual. If that is the backup's time, everything runs.
 
-The command lists the mail and the jobs that will run again. With --archive and --key, it also
+The command lists the open mail and jobs. With --archive and --key they go on, and it also
 lists the calls since the backup. Those count as earlier attempts of their work, so an agent's
 repeat is refused, and whoever is asked to approve one is warned. Customers who were erased
 since are erased again when the nodes start. A bucket is reached as s3 in the node file says,
@@ -74,7 +75,7 @@ or the --s3 flags.`,
 	flags.StringVarP(&r.file, "file", "f", "", "the backup")
 	flags.BoolVar(&r.join, "join", false, "host a replica for the server that has the file")
 	flags.StringVar(&r.forgetFrom, "forget-from", "", "omit the memories that this later export or backup shows as forgotten")
-	flags.StringVar(&r.stoppedAt, "stopped-at", "", "when the old fleet stopped, as a time or how long ago; e-mail that arrived later is answered")
+	flags.StringVar(&r.stoppedAt, "stopped-at", "", "when the old fleet stopped, as a time or how long ago; what came later is not parked")
 	flags.Uint64Var(&r.epochFloor, "epoch-floor", 0, "issue no epoch below this, even if the time in milliseconds is lower")
 	for _, other := range []string{"file", "forget-from", "stopped-at", "epoch-floor", "dry-run", "identity", "archive", "key"} {
 		cmd.MarkFlagsMutuallyExclusive("join", other)
@@ -199,7 +200,7 @@ func (c *cli) planRestore(cmd *cobra.Command, r *restoreFlags, prefix string) (*
 		}
 		warnOfSequel(stderr, f)
 	}
-	warnOfRepeats(stderr, f)
+	noteOpenWork(stderr, f, plan.Open())
 
 	if err := c.forgetFrom(cmd, r, f); err != nil {
 		return nil, err

@@ -364,8 +364,9 @@ func (p *poller) readChecks(ctx context.Context, at address, w *watch) error {
 
 	w.round = t.nextRound(w.round)
 	at.round = w.round.number
+	first := slices.MinFunc(failures, func(a, b forge.Failure) int { return a.At.Compare(b.At) })
 
-	return p.send(ctx, letter{ids: []string{id}, text: checksText(commit, failures, pending, logs), to: at})
+	return p.send(ctx, letter{ids: []string{id}, text: checksText(commit, failures, pending, logs), to: at, at: first.At})
 }
 
 // readLogs returns the ends of the first logs, by the index of their failures.
@@ -394,7 +395,7 @@ func (p *poller) send(ctx context.Context, l letter) error {
 	}{l.text, l.title})
 	m := events.Mail{
 		Handle: p.seat, Mailbox: events.Inbox, Type: events.ExternalNotification, ID: l.ids[0], Time: time.Now(), Source: p.Source,
-		Conversation: l.to.conversation(), Data: data, Baggage: events.Baggage{ReplyTo: l.to.String()},
+		Conversation: l.to.conversation(), Data: data, Baggage: events.Baggage{ReplyTo: l.to.String()}, Restored: l.at.Before(p.LostUntil),
 	}
 	if l.by != "" {
 		m.Sender = prefix + l.by

@@ -33,6 +33,9 @@ type Pollers struct {
 	Post        func(context.Context, channel.Post) (again time.Time, failed error)
 	Status      StatusDeps
 	Revisions   channel.Revisions // it may be nil
+	// LostUntil is that of the restore which the fleet comes from, if any. The mail of an earlier event is parked: a run may have
+	// left no reply that would show it.
+	LostUntil time.Time
 
 	mu    sync.Mutex // guards seats, and their fields
 	notes sync.Map   // of *string, by handle

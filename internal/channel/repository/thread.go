@@ -59,6 +59,7 @@ type letter struct {
 	by, text string
 	title    string // see poller.titleFor
 	to       address
+	at       time.Time // of its event
 }
 
 func (t *thread) trusts(u forge.User) bool { return t.writers[u.Login] || u.Login == t.bot }
@@ -198,11 +199,11 @@ func (t *thread) letters(now time.Time) (all []letter) {
 		if !t.showsText() {
 			slices.Reverse(ids)
 		}
-		all = append(all, letter{ids: ids, by: t.labelSender(), text: t.issueText(), to: t.address})
+		all = append(all, letter{ids: ids, by: t.labelSender(), text: t.issueText(), to: t.address, at: t.labelling.At})
 	}
 	for _, r := range t.remarks {
 		if r.instructs && counts(r.at) {
-			all = append(all, letter{ids: []string{r.id}, by: r.by, text: r.text, to: t.address})
+			all = append(all, letter{ids: []string{r.id}, by: r.by, text: r.text, to: t.address, at: r.at})
 		}
 	}
 

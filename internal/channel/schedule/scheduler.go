@@ -64,6 +64,8 @@ type Scheduler struct {
 	TTL    time.Duration
 	Now    func() time.Time
 	Log    *slog.Logger
+	// LostUntil is that of the restore which the fleet comes from, if any. The mail of an earlier due time is parked.
+	LostUntil time.Time
 
 	revision uint64
 	entries  map[key]*entry
@@ -140,6 +142,7 @@ func (s *Scheduler) fire(ctx context.Context, e *entry, now time.Time) error {
 	}
 	mail := Mail(e.handle, e.Schedule, mailID(e.Name, due))
 	mail.Time, mail.Source = now, string(s.Writer.Self())
+	mail.Restored = due.Before(s.LostUntil)
 	switch {
 	case previous.ID == mail.ID: // by a scheduler that crashed before its record
 		fired.Outcome = events.FireSent

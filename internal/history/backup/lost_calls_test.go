@@ -287,8 +287,9 @@ func TestOpenWorkIsListed(t *testing.T) {
 		f.archiveTo(target)
 		read := must(f.readArchive(file, target))
 		want := []backup.OpenWork{{Seat: "clerk", Mail: "open"}, {Seat: "clerk", Job: waiting}}
-		if !slices.Equal(read.Open, want) || read.Sequel.Untied > 0 {
-			f.t.Errorf("got %q, want %q; %d calls are untied", read.Open, want, read.Sequel.Untied)
+		open := must(read.Plan(f.Subjects.Prefix(), "test", 0, time.Now().Add(time.Minute))).Open()
+		if !slices.Equal(open, want) || read.Sequel.Untied > 0 {
+			f.t.Errorf("got %v, want %v; %d calls are untied", open, want, read.Sequel.Untied)
 		}
 	})
 }

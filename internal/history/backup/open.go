@@ -3,34 +3,46 @@ package backup
 import (
 	"cmp"
 	"hash/maphash"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 )
 
 // settlesWithin is how long after its completion mail may still be open in its cursor, as while its reply is being posted.
 const settlesWithin = time.Hour
 
-// OpenWork is a mail or a job that is unfinished in the backup, and so goes on after a restore.
+// OpenWork is a mail or a job that is unfinished in the backup.
 type OpenWork struct {
 	Seat string `json:"seat"`
 	Mail string `json:"mail,omitempty"` // its id
 	Job  string `json:"job,omitempty"`  // its id
+	// Parked says that it goes on only if a person replays the mail, or retries the job.
+	Parked bool `json:"parked"`
+}
+
+// openWork is OpenWork with what decides whether it is parked.
+type openWork struct {
+	OpenWork
+	replyTo string
+	goesOn  bool // without a person
 }
 
 // unfinished collects the open work of a backup. It relies on the order of the streams: CURSOR and WORK precede MAIL.
 type unfinished struct {
 	inboxes   map[string]events.CursorSnapshot // by seat
 	completed map[uint64]bool                  // the mail that was completed within settlesWithin, by mailHash
-	mail      []OpenWork
-	jobs      map[jobRef]bool // whether each is open
+	mail      map[uint64]openWork              // by position
+	jobs      map[jobRef]openWork
 }
 
 func newUnfinished() unfinished {
-	return unfinished{inboxes: map[string]events.CursorSnapshot{}, completed: map[uint64]bool{}, jobs: map[jobRef]bool{}}
+	return unfinished{inboxes: map[string]events.CursorSnapshot{}, completed: map[uint64]bool{}, mail: map[uint64]openWork{}, jobs: map[jobRef]openWork{}}
 }
 
 func mailHash(handle, id string) uint64 { return maphash.Comparable(mailSeed, [2]string{handle, id}) }
@@ -46,7 +58,11 @@ func (u *unfinished) noteEvent(r events.Recorded, end time.Time) {
 			u.completed[mailHash(e.Handle, e.EventID)] = true
 		}
 	case events.JobRecorded:
-		u.jobs[jobRef{e.Handle, e.ID()}] = job.Open(e)
+		ref := jobRef{e.Handle, e.ID()}
+		delete(u.jobs, ref)
+		if job.Open(e) {
+			u.jobs[ref] = openWork{OpenWork{Seat: e.Handle, Job: e.ID()}, e.Baggage.ReplyTo, job.GoesOn(e)}
+		}
 	default:
 	}
 }
@@ -59,18 +75,45 @@ func (u *unfinished) noteMail(seq uint64, m events.Mail) {
 		return
 	}
 
-	u.mail = append(u.mail, OpenWork{Seat: m.Handle, Mail: m.ID})
+	u.mail[seq] = openWork{OpenWork{Seat: m.Handle, Mail: m.ID}, m.Baggage.ReplyTo, true}
 }
 
-// list returns the work by seat: its mail in the order of the inbox, and then its jobs. It is never nil.
-func (u *unfinished) list() []OpenWork {
-	all := append([]OpenWork{}, u.mail...)
-	for ref, open := range u.jobs {
-		if open {
-			all = append(all, OpenWork{Seat: ref.seat, Job: ref.id})
-		}
+// Open returns the work by seat: its mail in the order of the inbox, and then its jobs. It is never nil.
+func (p *Plan) Open() []OpenWork {
+	u, all := p.file.unfinished, []OpenWork{}
+	add := func(w openWork) {
+		w.Parked = p.parks(w)
+		all = append(all, w.OpenWork)
+	}
+	for _, seq := range slices.Sorted(maps.Keys(u.mail)) {
+		add(u.mail[seq])
+	}
+	for _, w := range u.jobs {
+		add(w)
 	}
 	slices.SortStableFunc(all, func(a, b OpenWork) int { return cmp.Or(cmp.Compare(a.Seat, b.Seat), cmp.Compare(a.Job, b.Job)) })
 
 	return all
+}
+
+// outlived reports whether the old fleet may have worked after the backup.
+func (p *Plan) outlived() bool { return p.StoppedAt.After(p.TakenAt) }
+
+// parks reports whether the old fleet may have done the work, and nothing would keep it from being repeated. The archive does that for
+// calls, if the backup has a place for them. It does not know what a coding agent has done for an issue.
+func (p *Plan) parks(w openWork) bool {
+	knowsCalls := p.file.Sequel != nil && p.file.Header.Backup.Level >= level.Three
+	return w.goesOn && p.outlived() && (!knowsCalls || strings.HasPrefix(w.replyTo, "repository:"))
+}
+
+// markMail has the holder of its seat park mail. The mark stays through further backups, until a person replays the mail.
+func (p *Plan) markMail(m events.Message, add func(events.Message) error) error {
+	if p.parks(p.file.unfinished.mail[m.Seq]) {
+		marked := events.Header{}
+		maps.Copy(marked, m.Header)
+		marked.Set(events.HeaderRestored, "true")
+		m.Header = marked
+	}
+
+	return add(m)
 }

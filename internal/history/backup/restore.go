@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -70,9 +71,6 @@ func (p *Plan) FloorFromFile() bool { return p.EpochFloor == p.file.highest+1 }
 // Sequel returns what the archive has shown, or nil if none was read.
 func (p *Plan) Sequel() *Sequel { return p.file.Sequel }
 
-// Open returns the work that goes on after the restore.
-func (p *Plan) Open() []OpenWork { return p.file.Open }
-
 // LeaseTTL returns the lease TTL of the fleet that was backed up.
 func (p *Plan) LeaseTTL() time.Duration { return p.file.Header.Backup.LeaseTTL.Duration() }
 
@@ -82,6 +80,10 @@ func (p *Plan) Load(ctx context.Context, r io.Reader, to Target, dir string) err
 	if err != nil {
 		return err
 	}
+	if p.outlived() {
+		p.LostUntil = p.StoppedAt
+	}
+
 	marker := broker.Marker{Store: to, Source: p.meta.Source}
 	for _, name := range streams.At(p.file.Header.Backup.Level) {
 		s := streamOf(p.file.Header, name)
@@ -121,6 +123,8 @@ func (p *Plan) fill(in *reader, s audit.StreamHeader, dir string, add func(event
 			return err
 		}
 		return p.addEvents(append(p.closeTenures(s), p.file.Sequel.requests()...), appendNew)
+	case events.StreamMail:
+		return in.section(s, func(m events.Message) error { return p.markMail(m, add) })
 	case events.StreamWork:
 		return p.fillLedger(in, s, dir, add, appendNew)
 	case events.StreamMemories:
@@ -215,20 +219,24 @@ func (p *Plan) markMailbox(m events.Message, add func(events.Message) error) err
 	return rewrite(p.file.subjects, m, e, add)
 }
 
-// disarm keeps an approval from causing a call that may have been made after the backup.
+// disarm keeps a job from repeating what the old fleet may have done after the backup, such as an approved call.
 func (p *Plan) disarm(m events.Message, add func(events.Message) error) error {
-	if p.file.approvals[m.Subject] != m.Seq {
+	if p.file.jobs[m.Subject] != m.Seq || !p.outlived() {
 		return add(m)
 	}
 	j, _ := decode[events.JobRecorded](p.file.subjects, m)
-	switch {
-	case j.State == events.JobWaiting:
-		j.Why = warnOfRestore(p.file.Sequel.warnOfUse(j), p.TakenAt)
-	case j.Approved && j.State != events.JobEnded:
-		j.Spent = true
-	default:
+	if !job.Open(j) {
 		return add(m)
 	}
+
+	if j.Kind == events.JobApproval && j.State == events.JobWaiting {
+		j.Why = warnOfRestore(p.file.Sequel.warnOfUse(j), p.TakenAt)
+	}
+	j.Spent = j.Spent || j.Approved
+	if p.parks(p.file.unfinished.jobs[jobRef{j.Handle, j.ID()}]) {
+		j = job.Restored(j, p.now)
+	}
+
 	return rewrite(p.file.subjects, m, j, add)
 }
 

@@ -98,13 +98,15 @@ func TestApprovalsAfterARestore(t *testing.T) {
 		f.operate(operation.PauseSeat{Handle: "clerk"})
 		f.Advance(time.Second)
 		f.operate(operation.DecideJob{ID: granted, Verb: "approve", Admin: true})
-		g := f.restore(f.backup(), nil)
+		file := f.backup()
+		g, _ := f.restoreLater(verified(file), file, nil)
 		rows := g.History(events.StreamMemories, g.Subjects.Job("clerk", strings.TrimPrefix(waiting, "job-")))
 		if why := rows[len(rows)-1].Event.(events.JobRecorded).Why; !strings.Contains(why, "may have been made") {
 			f.t.Errorf("the waiting approval says %q", why)
 		}
 		g.start("b", "")
 		g.operate(operation.ResumeSeat{Handle: "clerk"})
+		g.operate(operation.DecideJob{ID: granted, Verb: "retry", Admin: true})
 		g.await("clerk", granted+".finished")
 		g.operate(operation.DecideJob{ID: waiting, Verb: "approve", Admin: true})
 		g.Advance(ttl)

@@ -181,7 +181,7 @@ func (f *fleet) backup() []byte {
 
 func verified(file []byte) *backup.File { return must(backup.Verify(bytes.NewReader(file))) }
 
-// restore stops f, and returns a new fleet without nodes.
+// restore stops f, and returns a new fleet without nodes, in which the backup's open work goes on.
 func (f *fleet) restore(file, forgetFrom []byte) *fleet {
 	f.t.Helper()
 	f.stop()
@@ -189,7 +189,11 @@ func (f *fleet) restore(file, forgetFrom []byte) *fleet {
 	if forgetFrom != nil {
 		f.check(v.ForgetFrom(bytes.NewReader(forgetFrom), bytes.NewReader(file)))
 	}
-	f.check(must(v.Plan(seattest.Prefix, "test", 0, time.Now())).Load(f.t.Context(), bytes.NewReader(file), to.Conn, ""))
+
+	plan := must(v.Plan(seattest.Prefix, "test", 0, time.Now()))
+	stoppedAtBackup(plan)
+	f.check(plan.Load(f.t.Context(), bytes.NewReader(file), to.Conn, ""))
+
 	return to
 }
 

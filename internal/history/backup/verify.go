@@ -28,17 +28,15 @@ type File struct {
 	ReadsEmail bool
 	// Sequel is nil until ReadArchive has succeeded.
 	Sequel *Sequel
-	// Open is the work that goes on after a restore.
-	Open []OpenWork
 
-	keys      Identities
-	subjects  events.Subjects
-	highest   uint64 // epoch
-	leases    map[events.Lease]aggregates.Lease
-	approvals map[string]uint64 // the position of each approval's newest record, by subject
-	mail      mailFilter        // by ledger key
-	erased    erasures
-	erasures  []erasure.State // of customers, as requested
+	keys     Identities
+	subjects events.Subjects
+	highest  uint64 // epoch
+	leases   map[events.Lease]aggregates.Lease
+	jobs     map[string]uint64 // the position of each job's newest record, by subject
+	mail     mailFilter        // by ledger key
+	erased   erasures
+	erasures []erasure.State // of customers, as requested
 
 	waiting    map[jobRef]bool // whether each approval waits
 	fleetEnd   time.Time       // of the last message of FLEET
@@ -63,7 +61,7 @@ func (ids Identities) Verify(r io.Reader) (*File, error) {
 	subjects, _ := events.NewSubjects(in.Header().Prefix) // the reader has checked it
 	f := &File{
 		Header: in.Header(), keys: ids, subjects: subjects, highest: in.Header().Backup.Floor, erased: newErasures(subjects),
-		leases: map[events.Lease]aggregates.Lease{}, approvals: map[string]uint64{}, waiting: map[jobRef]bool{},
+		leases: map[events.Lease]aggregates.Lease{}, jobs: map[string]uint64{}, waiting: map[jobRef]bool{},
 		mail: newMailFilter(streamOf(in.Header(), events.StreamMail).Count), unfinished: newUnfinished(), states: map[string][]byte{},
 	}
 	auditor := audit.New(subjects)
@@ -76,7 +74,6 @@ func (ids Identities) Verify(r io.Reader) (*File, error) {
 	f.Audit = auditor.Finish()
 	f.Audit.Chain = in.Chain()
 	f.erasureKey = f.stateKey(finder.KeyName)
-	f.Open = f.unfinished.list()
 
 	return f, nil
 }
@@ -135,9 +132,9 @@ func (f *File) note(m events.Message) error {
 
 	f.unfinished.noteEvent(r, f.fleetEnd)
 	f.highest = max(f.highest, r.Meta.Epoch)
-	if j, ok := r.Event.(events.JobRecorded); ok && j.Kind == events.JobApproval {
-		f.approvals[m.Subject] = m.Seq
-		f.waiting[jobRef{j.Handle, j.ID()}] = j.State == events.JobWaiting
+	if j, ok := r.Event.(events.JobRecorded); ok {
+		f.jobs[m.Subject] = m.Seq
+		f.waiting[jobRef{j.Handle, j.ID()}] = j.Kind == events.JobApproval && j.State == events.JobWaiting
 	}
 	if _, ok := r.Event.(events.ErasureRequested); ok {
 		f.erasures = append(f.erasures, erasure.Evolve(erasure.State{}, r))
