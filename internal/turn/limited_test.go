@@ -269,7 +269,7 @@ func TestMailThatFailsAfterALimitHoldsUpOnlyItsConversation(t *testing.T) {
 		h.expect(time.Minute, "", "a.1")
 		h.write("a.2", "Hello")
 		h.write("b.1", "Hello")
-		h.expect(time.Second, events.OutcomeDone, "b.1")
+		h.expect(2*time.Second, events.OutcomeDone, "b.1") // after one early attempt on a.1
 		h.expect(time.Minute, "", "a.2")
 	})
 }

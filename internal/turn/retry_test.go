@@ -2,6 +2,7 @@ package turn_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -113,7 +115,7 @@ func TestARevisionEndsTheBackoff(t *testing.T) {
 func TestARevisionReachesAnAttemptThatFailsMeanwhile(t *testing.T) {
 	withFailingMail(t, func(w *wide, _ func()) {
 		w.onTurn(func(context.Context, runner.Request, runner.Calls) error {
-			time.Sleep(2 * time.Second)
+			<-time.After(2 * time.Second)
 			return errors.New("no")
 		})
 		w.play("a2 1s")
@@ -163,4 +165,26 @@ func TestANewHolderKeepsTheOrderOfFailedMail(t *testing.T) {
 		w.play("5s")
 		w.wantInOrder("a1 a2")
 	})
+}
+
+func TestARetryFollowsTheCompany(t *testing.T) {
+	retry := func(_ context.Context, m events.Mail) (json.RawMessage, string) {
+		if m.ID == "b1" {
+			return m.Data, "its schedule was removed"
+		}
+		return json.RawMessage(`"mended"`), ""
+	}
+
+	withWide(t, 1, func(w *wide) {
+		w.onTurn(func(_ context.Context, req runner.Request, _ runner.Calls) error {
+			if string(req.Events[0].Data) != `"mended"` {
+				return errors.New("no")
+			}
+			return nil
+		})
+
+		w.play("a1 b1 1m")
+		w.wantInOrder("a1 b1 a1")
+		w.wantSettled()
+	}, func(w *turn.Worker) { w.Hooks.Retry = retry })
 }

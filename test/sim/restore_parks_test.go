@@ -35,7 +35,8 @@ func playParkingRestores(t *testing.T, seed uint64) int {
 	w.start()
 
 	w.work(4 + w.draw.IntN(10))
-	file, accepted := w.backup(), slices.Clone(w.sent)
+	file := w.backup()
+	accepted := slices.Clone(w.sent)
 	w.work(6)
 	w.restoreAlone(file)
 

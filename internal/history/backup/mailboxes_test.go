@@ -23,7 +23,7 @@ func TestARestoreMarksThePositionsInMailboxes(t *testing.T) {
 		f.check(shell.RecordEmailRead(ctx, held, events.EmailRead{Account: "a", Server: "s", UID: 7}))
 		file := f.backup()
 		f.Advance(time.Hour)
-		to := f.restore(file, nil)
+		to, _ := f.restoreLater(verified(file), file, nil)
 		if got := must(to.Op.LastEmailRead(ctx, "ping")); got.UID != 7 || got.LostUntil != time.Now().Unix() || !verified(file).ReadsEmail {
 			f.t.Errorf("the position is %+v", got)
 		}

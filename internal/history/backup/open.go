@@ -80,7 +80,8 @@ func (u *unfinished) noteMail(seq uint64, m events.Mail) {
 
 // Open returns the work by seat: its mail in the order of the inbox, and then its jobs. It is never nil.
 func (p *Plan) Open() []OpenWork {
-	u, all := p.file.unfinished, []OpenWork{}
+	u := p.file.unfinished
+	all := []OpenWork{}
 	add := func(w openWork) {
 		w.Parked = p.parks(w)
 		all = append(all, w.OpenWork)

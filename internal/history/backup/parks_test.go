@@ -166,7 +166,8 @@ func TestTheArchiveDoesNotVouchForWorkOnIssues(t *testing.T) {
 		f.stop()
 		f.send("ping", "order", "{}")
 		f.sendAs(events.Mail{Handle: "ping", ID: "label", Type: events.ExternalNotification, Baggage: events.Baggage{ReplyTo: "repository:team/shop#1"}})
-		file, target := f.backup(), f.newArchive()
+		file := f.backup()
+		target := f.newArchive()
 		f.archiveTo(target)
 
 		_, open := f.restoreLater(must(f.readArchive(file, target)), file, nil)
