@@ -102,6 +102,20 @@ func Failure(c events.CursorSnapshot, seq uint64) (f events.FailedAttempt, found
 	return f, found
 }
 
+// LastCounted returns when the last attempt on a message failed that has counted. f is its Failure, which may be that of an
+// early attempt.
+func LastCounted(c events.CursorSnapshot, seq uint64, f events.FailedAttempt) time.Time {
+	if o, _ := OpenMail(c.Open, seq); f.Attempt > o.Attempts {
+		for _, t := range slices.Backward(c.Tried) {
+			if t.Seq == seq {
+				return t.At
+			}
+		}
+	}
+
+	return f.At
+}
+
 // OpenMail returns a message of a cursor's Open, and whether it is there.
 func OpenMail(open []events.OpenMail, seq uint64) (m events.OpenMail, found bool) {
 	i, found := find(open, seq)

@@ -90,7 +90,7 @@ func lastErrorOf(c inbox.Cursor, seq uint64, seat *model.Seat) *model.LastError 
 	default:
 		out.State = model.LastErrorStateWaiting
 		if seat != nil && seat.State == model.SeatStateHeld && !seat.Paused && open.Run == "" && !open.Interrupted && !f.At.IsZero() && seat.Since != nil {
-			next := aggregates.TriedAgain(open.Attempts, f.At, *seat.Since)
+			next := aggregates.TriedAgain(open.Attempts, aggregates.LastCounted(c.CursorSnapshot, seq, f), *seat.Since)
 			out.NextAttempt = &next
 		}
 	}

@@ -67,7 +67,7 @@ func TestOverview(t *testing.T) {
 	})
 }
 
-// Mail that is retried comes behind newer mail, so its request may be out of date as soon as it is made.
+// Mail that is retried comes behind its sender's newer mail in other conversations, so its request may be out of date as soon as it is made.
 func TestNewerMailIsMarked(t *testing.T) {
 	const post, marks = "POST /seats/support/mail?", `{jobs(first: 1) {edges {node {marks {kind}}}}}`
 	atFrontDesk(t, "    memory: {scope: sender}\n", func(_ *testing.T, d *frontDesk) {
@@ -81,7 +81,7 @@ func TestNewerMailIsMarked(t *testing.T) {
 			if _, err := d.Op.Send(d.t.Context(), m); err != nil {
 				d.t.Fatal(err)
 			}
-			d.Advance(time.Second)
+			d.Advance(100 * time.Millisecond)
 		}
 		from("ines", "send")
 		from("otto", "hello")
@@ -90,7 +90,13 @@ func TestNewerMailIsMarked(t *testing.T) {
 		d.graphql(marks, `NEWER_MAIL`)
 		d.decide(`cancelJob(id: %q)`)
 
-		send("conversation=c", "send later")
+		from("kim", "send later")
+		from("kim", "never mind")
+		d.Advance(time.Minute)
+		d.graphql(marks, `NEWER_MAIL`)
+		d.decide(`cancelJob(id: %q)`)
+
+		send("conversation=c", "send")
 		send("conversation=c", "never mind")
 		d.Advance(time.Minute)
 		d.graphql(marks, `NEWER_MAIL`)

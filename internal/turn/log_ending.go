@@ -3,7 +3,6 @@ package turn
 import (
 	"errors"
 
-	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 )
@@ -48,7 +47,7 @@ func (a *attempt) logEnding(o outcome) {
 		case o.Recorded != "":
 			a.log.Warn(logTurnDeclined, keyErr, why, "do", do)
 		default:
-			a.log.Warn(logTurnFailed, keyErr, why, "again_in", aggregates.Backoff(a.turn.Attempt), "do", do)
+			a.log.Warn(logTurnFailed, keyErr, why, "again_in", a.pause(), "do", do)
 		}
 	}
 }

@@ -38,6 +38,15 @@ func (b *mailbox) retryAt(o events.OpenMail, now time.Time) time.Time {
 	return now.Add(aggregates.Backoff(o.Attempts))
 }
 
+// pause returns how long the attempt's mail will wait, now that it has failed.
+func (a *attempt) pause() time.Duration {
+	if regular, early := a.box.early[a.todo[0].seq]; early {
+		return max(time.Until(regular), 0).Round(time.Second)
+	}
+
+	return aggregates.Backoff(a.turn.Attempt)
+}
+
 // hastenAll ends the waits of all mail that has failed or was interrupted. What is still a reason to wait shows again at the
 // next attempt.
 func (b *inbox) hastenAll() {

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -67,6 +68,13 @@ func TestEarlyAttemptsNeitherCountNorPutOffTheRegularOnes(t *testing.T) {
 		}
 		if got := cursor(w.t, w.f).Open[0].Attempts; got != before {
 			w.t.Errorf("%d attempts count, want %d", got, before)
+		}
+
+		c := cursor(w.t, w.f)
+		last, _ := aggregates.Failure(c, 0)
+		next := aggregates.TriedAgain(before, aggregates.LastCounted(c, c.Open[0].Seq, last), time.Time{})
+		if time.Since(last.At) > 5*time.Second || time.Until(next) > 4*time.Minute {
+			w.t.Errorf("the last failure was at %v, and the next attempt is announced for %v", last.At, next)
 		}
 
 		w.play("4m")
