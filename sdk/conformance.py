@@ -141,14 +141,6 @@ class Conformance(unittest.TestCase):
             self.assertEqual(p.read()["type"], "done")
             p.end()
 
-    def test_an_error_says_whether_its_call_is_on_record(self) -> None:
-        with self.peer() as p:
-            p.turn("A", ["on_record", "refund"], ["on_record", "refund"])
-            p.send(type="result", id=p.read()["id"], ok=False, error="made before", on_record=True)
-            p.send(type="result", id=p.read()["id"], ok=False, error="no such order")
-            self.assertEqual(p.read()["reply"], [True, False])
-            p.end()
-
     def test_long_instructions_are_cut(self) -> None:
         with self.peer() as p:
             for text in ("x" * 300_000, "🙂" * 70_000, "\x01" * 200_000):

@@ -118,8 +118,8 @@ func (s *seat) before(k *knowledge.Seat, mail []string) (all []tool.Past) {
 		}
 		all = append(all, tool.Past{
 			Tool: c.Tool, Args: c.Args, At: c.Began, Outcome: c.Outcome, Value: c.Value, Why: c.Why, Same: c.Same,
-			Scope: tool.Run{ID: made.Run, Seat: s.handle, WorkKey: e.work}.Scope(), Leads: slices.Contains(mail, c.EventIDs[0]),
-			Work: e.work, Nth: e.nth, Mail: c.EventIDs, Approved: strings.HasSuffix(c.Run, turn.ApprovedRun),
+			Scope: tool.Run{ID: made.Run, Seat: s.handle, WorkKey: e.work}.Scope(),
+			Work:  e.work, Nth: e.nth, Mail: c.EventIDs, Approved: strings.HasSuffix(c.Run, turn.ApprovedRun),
 		})
 	}
 	return slices.DeleteFunc(all, func(p tool.Past) bool { return taken[effect{p.Work, p.Same, p.Nth}] })

@@ -89,7 +89,7 @@ func TestMailWaitNamesACap(t *testing.T) {
 
 func TestMailWaitsForACallThatACrashHasLeftOpen(t *testing.T) {
 	agent := func(t *servicetest.Turn) {
-		if strings.Contains(t.Call("shop__refund", "{}"), `"on_record":true`) {
+		if strings.Contains(t.Call("shop__refund", "{}"), `"suspended":true`) {
 			echoes(t)
 		}
 	}

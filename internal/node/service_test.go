@@ -129,51 +129,68 @@ func TestABrokenConnectionIsACrash(t *testing.T) {
 	}
 }
 
-func TestAServiceLearnsThatACallMayHaveBeenMade(t *testing.T) {
+// The agent has never heard of jobs, and fails at any error.
+func TestAPersonDecidesAboutACallThatMayHaveBeenMade(t *testing.T) {
 	agent := func(t *servicetest.Turn) {
-		if strings.Contains(t.Call("shop__refund", "{}"), `"on_record":true`) {
-			echoes(t)
+		if strings.Contains(t.Call("shop__refund", "{}"), `"ok":true`) {
+			t.Done("refunded")
+		} else {
+			t.Write(`"type":"failed","why":"no refund"`)
 		}
 	}
 
-	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
-		d.write("m")
-		d.Until(func() bool { return d.paid.Load() == 1 })
-		d.node.twin.Kill()
-		d.start("b")
+	for decision, want := range map[string]struct {
+		paid    int64
+		outcome events.TurnOutcome
+	}{"approveJob": {2, events.OutcomeDone}, "denyJob": {1, events.OutcomeFailed}} {
+		t.Run(decision, func(t *testing.T) {
+			atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
+				d.write("m")
+				d.Until(func() bool { return d.paid.Load() == 1 })
+				d.node.twin.Kill()
+				d.start("b")
 
-		d.expectEcho("m", 2)
-		if d.paid.Load() != 1 {
-			t.Errorf("%d refunds", d.paid.Load())
-		}
-	})
+				next := d.completion("m").Next
+				d.graphql(`{jobs(states: [WAITING]) {edges {node {marks {kind text}}}}}`, `SAME_CALL_MADE.*the same call at .* unknown`)
+				d.decide(decision + `(id: %q, reason: "I have looked")`)
+				if c := d.completion(next); c.Outcome != want.outcome || c.Attempts != 1 || int64(d.paid.Load()) != want.paid {
+					t.Errorf("%s after %d attempts and %d refunds: %s", c.Outcome, c.Attempts, d.paid.Load(), c.Why)
+				}
+			})
+		})
+	}
 }
 
-func TestTheModelOfAServiceDoesNotRefundInOtherWords(t *testing.T) {
+func TestAServiceDoesNotRefundInOtherWords(t *testing.T) {
 	agent := func(t *servicetest.Turn) {
-		t.Call("shop__refund", fmt.Sprintf(`{"why":"%04000d"}`, t.Attempt))
-		result := t.Call("shop__refund", fmt.Sprintf(`{"why":"reason %d"}`, t.Attempt))
+		if t.Resume != nil {
+			t.Done("resumed")
+			return
+		}
 		if t.Attempt == 1 {
+			t.Call("shop__refund", `{"why":"broken"}`)
 			t.Socket.CloseNow()
+			return
 		}
 
-		t.Call("shop__refund", `{"why":"another order"}`)
-		t.Call("shop__refund", `{"why":"another order"}`)
-		if strings.Contains(t.Call("list_tools", "{}"), "confirm_call") {
-			t.Call("confirm_call", `{"tool":"shop__refund"}`)
-			t.Call("confirm_call", `{"tool":"shop__refund","args":"{"}`)
-			t.Call("confirm_call", `{"tool":"shop__refund","args":{"why":"another order"}}`) // only these two are made
-			t.Call("confirm_call", `{"tool":"shop__refund","args":"{\"why\":\"a fourth\"}"}`)
+		listed := t.Call("list_tools", "{}")
+		t.Call("confirm_call", `{"tool":"shop__refund"}`)
+		t.Call("confirm_call", `{"tool":"shop__refund","args":"{"}`)
+		t.Call("confirm_call", `{"tool":"shop__refund","args":{"why":"another order"}}`) // only these two are made
+		t.Call("confirm_call", `{"tool":"shop__refund","args":"{\"why\":\"a third\"}"}`)
+		for range 3 {
+			t.Call("shop__refund", `{"why":"it arrived broken"}`)
 		}
-		t.Call("shop__refund", `{"why":"another order"}`)
-		t.Done(result)
+		t.Done(fmt.Sprint("offered: ", strings.Contains(listed, "confirm_call")))
 	}
 
 	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
 		d.write("m")
-		told := string(d.completion("m").Reply)
-		if d.paid.Load() != 4 || !strings.Contains(told, "reason 1") || !strings.Contains(told, "on_record") {
-			t.Errorf("%d refunds, and the model was told %s", d.paid.Load(), told)
+		d.completion("m")
+		d.graphql(`{jobs(states: [WAITING]) {edges {node {argumentsText marks {text} background {reason}}}}}`,
+			`it arrived broken.*it may repeat this work's call at [^;]* made: [^;]*broken[^;]*offered: false`)
+		if d.paid.Load() != 3 {
+			t.Errorf("%d refunds", d.paid.Load())
 		}
 	}, "concurrency:", "when_broken: again\n    concurrency:")
 }
@@ -403,7 +420,7 @@ func TestASuspendedServiceHasTimeToSendItsState(t *testing.T) {
 			return
 		}
 
-		if !strings.Contains(t.Call("shop__waive", "{}"), "on_record") {
+		if strings.Contains(t.Call("shop__waive", "{}"), `"suspended":true`) {
 			retry.Sleep(t.Context, 2*t.TTL)
 			t.Done("its checkpoint")
 		}

@@ -27,7 +27,8 @@ type asking struct {
 	recorder *steps.Recorder
 	flight   *flight
 
-	over atomic.Bool // it has asked, so no other call begins
+	over  atomic.Bool // it has asked, so no other call begins
+	acted atomic.Bool // see Acted
 
 	mu    sync.Mutex      // is held while it asks, and guards what follows
 	id    string          // of the question
@@ -38,7 +39,7 @@ type asking struct {
 // call makes one call. A turn asks once: the answer is for a turn of its own.
 func (a *asking) call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
 	t, _ := a.tools.Find(name)
-	ctx, suspends := t.Decide(ctx, args)
+	ctx, suspends := a.decide(ctx, t, args)
 	suspends = suspends && a.jobs != nil
 	if name == tool.NameAsk || suspends {
 		a.mu.Lock()
@@ -59,6 +60,32 @@ func (a *asking) call(ctx context.Context, id, name string, args json.RawMessage
 		err = a.asked(args, value)
 	}
 	return value, err
+}
+
+// decide is Tool.Decide, except that a call which may be a repeat asks for approval too.
+func (a *asking) decide(ctx context.Context, t tool.Tool, args json.RawMessage) (_ context.Context, suspends bool) {
+	ctx, suspends = t.Decide(ctx, args)
+	args, _ = runner.ArgsObject(args) // others are refused
+	open := a.fenced.earlier.Match(ctx, t, tool.SameCall(t.Name, args)).Open
+	if len(open) == 0 {
+		return ctx, suspends
+	}
+
+	return t.Decide(t.Suspend(context.WithValue(ctx, doubtKey{}, Doubt{Open: open, Only: !suspends})), args)
+}
+
+// A Doubt is why a call may be a repeat.
+type Doubt struct {
+	Open []tool.Past // see tool.Match
+	Only bool        // the call waits for no other reason
+}
+
+type doubtKey struct{}
+
+// DoubtOf returns the Doubt about the call that ctx is for, which is zero if there is none.
+func DoubtOf(ctx context.Context) Doubt {
+	d, _ := ctx.Value(doubtKey{}).(Doubt)
+	return d
 }
 
 // asked notes the question that ends the turn, and what the tool returned. The caller holds mu.
@@ -112,20 +139,11 @@ func (a *asking) FenceOfTenure() error { return a.fenced.Fence() }
 // AwaitsJob implements runner.Calls.
 func (a *asking) AwaitsJob() bool { return a.jobs != nil && a.jobs.Suspended() != "" }
 
-// RequireConfirmation implements runner.Calls.
-func (a *asking) RequireConfirmation() (hasEarlier bool) {
-	a.fenced.earlier.RequireConfirmation()
-	return len(a.fenced.turn.Before) > 0
-}
-
-// Confirmed implements runner.Calls.
-func (a *asking) Confirmed(call func()) { a.fenced.earlier.Confirmed(call) }
-
 // ExpectModel implements runner.Calls.
-func (a *asking) ExpectModel() {
-	a.fenced.turn.Rewords = true
-	a.fenced.earlier.ExpectRewording()
-}
+func (a *asking) ExpectModel() { a.fenced.turn.Rewords = true }
+
+// Acted implements runner.Calls.
+func (a *asking) Acted() { a.acted.Store(true) }
 
 // end makes the question or the job the turn's reply, and returns the id of the mail that continues the work.
 func (a *asking) end(t *Turn, r *runner.Reply) (next string, suspended bool) {

@@ -22,13 +22,11 @@ import (
 // recorder is a seat's memory that has the calls of earlier attempts.
 type recorder struct {
 	calls []tool.Past
-	first []string // of each call, the first mail of its turn
 }
 
 func (r *recorder) Open(t *turn.Turn) {
-	for i, c := range r.calls {
+	for _, c := range r.calls {
 		if c.Outcome != events.CallRefused {
-			c.Leads = slices.ContainsFunc(t.Events, func(e runner.TriggerEvent) bool { return e.ID == r.first[i] })
 			t.Before = append(t.Before, c)
 		}
 	}
@@ -39,8 +37,16 @@ func (r *recorder) Record(context.Context, commands.Tenure, turn.Turn, events.Tu
 }
 
 func (r *recorder) Calling(_ context.Context, t *turn.Turn, c events.OutsideCall, _ bool) (events.OutsideCall, error) {
-	r.calls = append(r.calls, tool.Past{Tool: c.Tool, Same: c.Same, Outcome: events.CallUnknown, Scope: t.Caller().Scope()})
-	r.first = append(r.first, c.EventIDs[0])
+	if of := c.Repeats; of != nil { // this mail takes the call of its batch for its own
+		r.calls = slices.DeleteFunc(r.calls, func(p tool.Past) bool { return p.Work == of.WorkKey && p.Nth == of.Nth })
+		r.calls = append(r.calls, tool.Past{})
+		return c, nil
+	}
+
+	r.calls = append(r.calls, tool.Past{
+		Tool: c.Tool, Same: c.Same, Outcome: events.CallUnknown, Scope: t.Caller().Scope(), Work: t.WorkKey, Nth: c.Number, Mail: c.EventIDs,
+	})
+
 	return c, nil
 }
 
@@ -69,7 +75,7 @@ func TestW1MailOfABatch(t *testing.T) {
 		sent  int
 	}{
 		"messages that run singly after two failures": {false, false, 2, []string{"e1+e2", "e1+e2", "e1", "e2"}, 2},
-		"the same, with mail for each":                {true, false, 2, []string{"e1+e2", "e1+e2", "e1", "e2"}, 3},
+		"the same, with mail for each":                {true, false, 2, []string{"e1+e2", "e1+e2", "e1", "e2"}, 2},
 		"newer mail that joins the next attempt":      {false, true, 1, []string{"e1+e2", "other", "e1+e2+e3"}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -138,7 +144,7 @@ func afterBreak(t *testing.T, of tool.Tool, made *int, again bool) (what string)
 				what = "repeats"
 			case err == nil && strings.Contains(string(value), "done"):
 				what = "replays"
-			case errcode.Of(err) != nil && strings.Contains(err.Error(), "may have made this call"):
+			case errcode.Of(err) != nil && strings.Contains(err.Error(), "may repeat an earlier call"):
 				what = "reports"
 			}
 			return runner.Reply{JSON: json.RawMessage(`{}`)}, nil

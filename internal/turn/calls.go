@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -48,6 +49,7 @@ type fencedCalls struct {
 
 	outside atomic.Int64 // calls that were recorded
 	kept    atomic.Int64 // bytes of their values
+	denied  atomic.Bool  // it has asked again for a repeat that a person denied
 
 	mu   sync.Mutex
 	past []tool.Past // guarded by mu
@@ -58,6 +60,12 @@ func (c *fencedCalls) made() []tool.Past {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.past)
+}
+
+// repeatable returns the open and the closed calls of TurnEnd.
+func (c *fencedCalls) repeatable() (open, closed []tool.Past) {
+	open, closed = c.earlier.Left()
+	return open, append(closed, slices.DeleteFunc(c.made(), func(p tool.Past) bool { return p.Outcome != events.CallMade })...)
 }
 
 // Fence is Calls.Fence, whether or not the turn has suspended.
@@ -75,15 +83,15 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	t, found := c.tools.Find(name)
 	ctx, suspends := t.Decide(ctx, args)
 	verdict := rules.From(ctx)
-	c.earlier.Recognize(t, args)
+	same := tool.SameCall(name, args)
 
 	if suspends || verdict.Then != "" {
-		if value, made := c.earlier.Made(t, tool.SameCall(name, args)); made {
+		if value, made := c.earlier.Made(t, same); made {
 			return value, nil
 		}
 	}
-	if verdict.Then == company.Deny || verdict.Then != "" && !suspends {
-		return c.deny(t, name, tool.SameCall(name, args), verdict)
+	if verdict.Then == company.Deny || (verdict.Then != "" && !suspends) {
+		return c.deny(ctx, t, name, same, verdict)
 	}
 	if !found || !recorded(t, verdict) || c.memory == nil || suspends {
 		evidence := found && !suspends && (verdict.Approved || recorded(t, verdict))
@@ -93,16 +101,30 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		value, _, err := c.do(ctx, t, name, args, nil)
 		return value, err
 	}
-	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(name, args), EventIDs: c.turn.mail(), Totals: verdict.Totals}
+
+	return c.unlessRepeated(ctx, t, same, args)
+}
+
+// unlessRepeated makes a call that is recorded, unless the rule for repeats answers it.
+func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, same string, args json.RawMessage) (json.RawMessage, error) {
+	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: same, EventIDs: c.turn.mail(), Totals: rules.From(ctx).Totals}
 	call.Wait, call.Thread = c.outliving.wait(t)
-	if c.earlier.Again(t, call.Same) { // it has no second effect, and was charged the first time
-		call.Totals = nil
-	}
-	if p, repeats := c.earlier.Repeats(t, call.Same); repeats {
-		// On record for all the mail of that batch, so that none of the others takes the same call for its own.
-		call.Repeats, call.EventIDs = &events.CallRepeat{WorkKey: p.Work, Nth: p.Nth, For: call.EventIDs}, p.Mail
-	} else if value, err, answered := c.earlier.Answer(t, call.Same); answered {
-		return value, err
+
+	switch m := c.earlier.Take(ctx, t, same); {
+	case m.Value != nil:
+		return m.Value, nil
+	case m.Denied != nil:
+		c.denied.Store(true)
+		return nil, errcode.New(errcode.Denied, "%s refused: it may repeat an earlier call, and was denied: %s", t.Name, cmp.Or(m.Denied.Why, "no reason was given"))
+	case len(m.Open) > 0: // the turn has no jobs, or a call beside this one has just taken the record
+		return nil, errcode.New(errcode.OnRecord, "%s refused: it may repeat an earlier call of this work", t.Name)
+	case m.Again != nil:
+		call.Totals = nil // it has no second effect, and was charged the first time
+		if p := m.Again; p.Scope != c.turn.Caller().Scope() {
+			// On record for all the mail of that batch, so that none of the others takes the same call for its own.
+			call.Repeats = &events.CallRepeat{WorkKey: p.Work, Nth: p.Nth, For: call.EventIDs}
+			call.EventIDs = p.Mail
+		}
 	}
 
 	return c.recordAndDo(ctx, t, call, args)
@@ -138,13 +160,14 @@ func (c *fencedCalls) recordAndDo(ctx context.Context, t tool.Tool, call events.
 
 // deny answers a call that a rule stops. An earlier attempt may have made it, and have filled a total with that, so the
 // agent is not simply told that it was refused.
-func (c *fencedCalls) deny(t tool.Tool, name, same string, verdict rules.Verdict) (json.RawMessage, error) {
-	again := c.earlier.Again(t, same)
-	if value, err, answered := c.earlier.Answer(t, same); answered {
-		return value, err
+func (c *fencedCalls) deny(ctx context.Context, t tool.Tool, name, same string, verdict rules.Verdict) (json.RawMessage, error) {
+	m := c.earlier.Match(ctx, t, same)
+	if m.Value != nil {
+		return m.Value, nil
 	}
+
 	c.called(t, events.CallRefused, 0)
-	if again {
+	if m.Again != nil || slices.ContainsFunc(m.Open, func(p tool.Past) bool { return p.Same == same }) {
 		return nil, errcode.New(errcode.OnRecord, "an earlier attempt at this work may have made this call, and it is not made again: %s", verdict.Reason)
 	}
 	return nil, verdict.Refusal(name)
@@ -213,10 +236,14 @@ func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why er
 		ended.Why = events.Shorten(why.Error(), runner.MaxWhy)
 	}
 	ended.Ended = time.Now().UTC()
+	past := tool.Past{Tool: ended.Tool, Args: ended.Args, At: ended.Began, Outcome: ended.Outcome, Value: ended.Value, Why: ended.Why, Same: ended.Same}
 	if ended.Outcome != events.CallRefused {
 		c.mu.Lock()
-		c.past = append(c.past, tool.Past{Tool: ended.Tool, Args: ended.Args, At: ended.Began, Outcome: ended.Outcome, Value: ended.Value, Why: ended.Why, Same: ended.Same})
+		c.past = append(c.past, past)
 		c.mu.Unlock()
+	}
+	if ended.Outcome == events.CallUnknown {
+		c.earlier.Unheard(past)
 	}
 	if ended.Wait > 0 {
 		c.recordLate(ctx, ended)
@@ -226,6 +253,3 @@ func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why er
 	defer cancel()
 	c.memory.Called(ctx, c.turn, ended)
 }
-
-// rewords reports whether a runner's agent words things differently in each run. r is nil where no agent runs.
-func rewords(r runner.Runner) bool { return r != nil && r.Traits().UsesModel }

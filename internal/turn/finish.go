@@ -109,7 +109,7 @@ func (w *Worker) commit(ctx context.Context, a *attempt) disposition {
 	if a.jobs == nil || a.due == nil && a.next == "" {
 		return proceed
 	}
-	end := TurnEnd{Completion: a.c, Reply: a.reply, Calls: a.calls, MayLaunch: func() bool { return !a.box.gate.isPaused() && a.box.passes(ctx, w.Ready) }}
+	end := TurnEnd{Completion: a.c, Reply: a.reply, Calls: a.calls, Open: a.open, Closed: a.closed, MayLaunch: func() bool { return !a.box.gate.isPaused() && a.box.passes(ctx, w.Ready) }}
 	err := insist(ctx, func(ctx context.Context) error { return a.jobs.Commit(ctx, end) })
 	if err == nil {
 		return proceed

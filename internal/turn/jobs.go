@@ -102,6 +102,8 @@ type TurnEnd struct {
 	Completion events.TurnCompleted
 	Reply      runner.Reply // the agent's own
 	Calls      []tool.Past  // outside calls of this attempt
+	Open       []tool.Past  // calls of the work that are still open, or were denied as repeats; see tool.Earlier
+	Closed     []tool.Past  // the others that have acted, and of which this attempt has read the results
 	MayLaunch  func() bool  // false while the seat is paused or over its budget
 }
 

@@ -138,9 +138,10 @@ func (c *fencedCalls) outlive(ctx context.Context, t tool.Tool, call events.Outs
 	return value, err
 }
 
-// reached reports whether a call reached outside, or may have.
+// reached reports whether a call reached outside, or may have. So does one that a person has denied as a repeat: an
+// agent that fails at that would do so in each attempt.
 func (c *fencedCalls) reached() bool {
-	return c.tools.Reached() || c.outliving != nil && c.outliving.left.Load()
+	return c.tools.Reached() || c.denied.Load() || (c.outliving != nil && c.outliving.left.Load())
 }
 
 // lost returns an ErrFenced if the turn's tenure is over.

@@ -52,6 +52,8 @@ type Turn struct {
 	Rewords   bool             // its agent is a language model, which words things differently in each run
 	Questions events.Questions // that it answers
 	Asked     string           // the id of the question that it ended with; "" for none
+	// Open has the calls that were open when the work was suspended; see tool.Earlier.
+	Open []tool.Past
 	// AlsoAnswered has the second keys of the chat messages that its reply answers too (K2).
 	AlsoAnswered []string
 
@@ -75,7 +77,7 @@ func (w *Worker) agent(handle string) (Agent, error) {
 func (w *Worker) begin(t commands.Tenure, agent Agent, todo []trigger, attempt int) *Turn {
 	turn := &Turn{
 		Request: runner.Request{Seat: t.Lease.ID, AgentID: agent.ID, Epoch: t.Epoch, WorkKey: WorkKey(idsOf(todo)), Attempt: attempt, Baggage: todo[0].mail.Baggage, FileReader: w.Files},
-		Run:     uuid.NewString(), Began: time.Now(), Rewords: rewords(agent.Runner),
+		Run:     uuid.NewString(), Began: time.Now(), Rewords: agent.Runner != nil && agent.Runner.Traits().UsesModel,
 	}
 	for _, t := range todo {
 		turn.Events = append(turn.Events, runner.TriggerEvent{

@@ -89,6 +89,14 @@ func unstepped(before []tool.Past, taken []events.TurnStep) []tool.Past {
 	return left
 }
 
+// repeatable returns the calls that the attempt might repeat. A model takes over those whose results it has read in its steps.
+func (t *Turn) repeatable(taken []events.TurnStep) []tool.Past {
+	read := slices.DeleteFunc(slices.Clone(taken), func(s events.TurnStep) bool { return s.Outcome == string(events.CallUnknown) })
+	before := slices.DeleteFunc(unstepped(t.Before, read), func(p tool.Past) bool { return p.Approved && len(t.Open) > 0 }) // Open has it, if it counts
+
+	return slices.Concat(t.Open, before)
+}
+
 // countCalls has the kit count the calls among the steps that had reached it.
 func countCalls(kit *tool.Kit, taken []events.TurnStep) {
 	for _, s := range taken {

@@ -283,7 +283,7 @@ func TestAStoppedTurnsQuestionDoesNotStandForNewerMail(t *testing.T) {
 	} {
 		turns := c.turns
 		atHelpDesk(t, c.waiting, func(t *testing.T, d helpDesk) {
-			d.memory.first, d.memory.calls = []string{"a"}, []tool.Past{
+			d.memory.calls = []tool.Past{
 				{Tool: tool.NameAsk, Outcome: events.CallMade, Args: json.RawMessage(`{"to":"ops"}`), Value: json.RawMessage(`{"id":"q"}`), Mail: c.askedFor},
 			}
 			d.open()

@@ -72,8 +72,10 @@ type attempt struct {
 	ran       bool              // the agent was started
 	reached   bool              // a call reached outside, or may have
 	calls     []tool.Past       // that reached outside
-	final     json.RawMessage   // the reply of the completion; nil unless the turn is done
-	next      string            // see events.TurnCompleted
+	open      []tool.Past       // see TurnEnd
+	closed    []tool.Past
+	final     json.RawMessage // the reply of the completion; nil unless the turn is done
+	next      string          // see events.TurnCompleted
 	suspended bool
 	moved     bool // it was ended for a move
 
@@ -225,7 +227,7 @@ const ApprovedRun = "-approved"
 func (w *Worker) callApproved(ctx context.Context, a *attempt, name string, args json.RawMessage) (tool.Past, error) {
 	t := *a.turn
 	t.Run += ApprovedRun
-	calls, err := w.callsOf(a, &t, nil, nil)
+	calls, err := w.callsOf(a, &t, nil)
 	if err != nil {
 		return tool.Past{}, err
 	}
@@ -255,13 +257,13 @@ func (w *Worker) callApproved(ctx context.Context, a *attempt, name string, args
 	return past, nil
 }
 
-func (w *Worker) callsOf(a *attempt, t *Turn, r runner.Runner, before []tool.Past) (*fencedCalls, error) {
+func (w *Worker) callsOf(a *attempt, t *Turn, before []tool.Past) (*fencedCalls, error) {
 	caller := t.Caller()
 	tools, err := tool.NewKit(caller, t.Tools)
 	return &fencedCalls{
 		jobs: a.jobs, log: a.log, health: w.Hooks.Health,
 		fence: func() error { return w.fence(t) }, unlessTaken: w.unlessTaken(t), tools: tools, turn: t,
-		earlier: tool.NewEarlier(caller, before, rewords(r)), memory: w.Memory, called: w.called, outliving: w.outliving(a, t),
+		earlier: tool.NewEarlier(caller, before), memory: w.Memory, called: w.called, outliving: w.outliving(a, t),
 	}, err
 }
 
@@ -270,13 +272,20 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply runner.Reply, er
 	t, req := a.turn, a.turn.Request
 	taken := w.resume(ctx, a)
 	req.Before = unstepped(t.Before, taken)
-	fenced, err := w.callsOf(a, t, a.agent.Runner, req.Before)
+	fenced, err := w.callsOf(a, t, t.repeatable(taken))
 	if err != nil {
 		return runner.Reply{}, err
 	}
 	countCalls(fenced.tools, taken)
-	defer func() { a.reached, a.calls, t.Called = fenced.reached(), fenced.made(), fenced.tools.Called() }()
 	calls := &asking{fenced: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx), flight: t.flight}
+	defer func() {
+		a.reached = fenced.reached()
+		a.calls = fenced.made()
+		t.Called = fenced.tools.Called()
+		a.open, a.closed = fenced.repeatable()
+		a.agent.Acts = a.agent.Acts || calls.acted.Load()
+	}()
+
 	if !calls.askedBefore(t.callsForAllMail()) {
 		if err := w.fence(t); err != nil { // the reads since prepare can outlast the lease
 			return runner.Reply{}, err

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -21,7 +22,13 @@ type clerk struct {
 type clerkLine struct {
 	Type, Run, ID string
 	Events        []struct{ Data booking }
+	Before        []pastBooking
 	Value         json.RawMessage
+}
+
+type pastBooking struct {
+	Args  booking
+	Value json.RawMessage
 }
 
 func runClerk() int {
@@ -42,11 +49,14 @@ func runClerk() int {
 	}
 }
 
-// serve ignores `before`, so only the node keeps a rerun from booking twice. If the node cannot say that a call was
-// made, the clerk does as it is told: it looks, and calls again if there is no booking.
+// serve books again what has a result, so only the node keeps a rerun from booking that twice. No person is there to ask.
+// So the clerk confirms its calls, and first looks for a booking whose result is not known.
 func (c *clerk) serve(turn clerkLine) {
 	for _, e := range turn.Events {
-		for c.call(turn.Run, "witness__book", e.Data) == "" && !c.lookUp(turn.Run, e.Data) {
+		unknown := slices.ContainsFunc(turn.Before, func(p pastBooking) bool { return p.Args == e.Data && p.Value == nil })
+		book := map[string]any{"tool": "witness__book", "args": e.Data}
+		for (!unknown || !c.lookUp(turn.Run, e.Data)) && c.call(turn.Run, "confirm_call", book) == "" {
+			unknown = true
 			<-time.After(100 * ms)
 		}
 	}
@@ -62,10 +72,10 @@ func (c *clerk) lookUp(run string, b booking) bool {
 }
 
 // call returns the value, or "" if the call failed or was refused.
-func (c *clerk) call(run, tool string, b booking) string {
+func (c *clerk) call(run, tool string, args any) string {
 	id, result := fmt.Sprint(c.calls.Add(1)), make(chan clerkLine, 1)
 	c.waiting.Store(id, result)
-	c.write(map[string]any{"type": "call", "run": run, "id": id, "tool": tool, "args": b})
+	c.write(map[string]any{"type": "call", "run": run, "id": id, "tool": tool, "args": args})
 	return string((<-result).Value)
 }
 

@@ -71,9 +71,9 @@ roles:
 				t.Fatal(err)
 			}
 			second := nodes[holderOf(t, nodes)]
-			if reply := second.must(nil, append(mail, "--wait=3m", "-o", "json")...); !strings.Contains(reply, "may have made this call at") {
-				t.Errorf("it answers %s", reply)
-			}
+			fleettest.Eventually(t, 3*time.Minute, "a person is asked about the repeat", func() bool {
+				return strings.Contains(second.must(nil, "job", "ls"), "SAME_CALL_MADE")
+			})
 			if made, err := os.ReadFile(orders); string(made) != "paper\n" {
 				t.Errorf("the shop was asked for %q (%v), want paper, once", made, err)
 			}

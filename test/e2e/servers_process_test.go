@@ -80,7 +80,7 @@ func holderOf(t *testing.T, nodes map[string]*running) (id string) {
 
 // TestCallsSurviveTheirNode: a node is killed while its seat's agent waits for a server, and another one after the
 // server has answered. Each time the agent runs again on another node and wants to make the same call, which is
-// made once. The agent hears that it may have been made, or what it returned.
+// made once. A person is asked about the first, and the agent hears what the second returned.
 func TestCallsSurviveTheirNode(t *testing.T) {
 	t.Parallel()
 	at := t.TempDir()
@@ -114,9 +114,10 @@ func TestCallsSurviveTheirNode(t *testing.T) {
 		delete(nodes, now)
 		return nodes[holderOf(t, nodes)].must(nil, "send", "clerk", "--id", what, "--data", `{"order":"`+what+`"}`, "--wait", "-o", "json")
 	}
-	if reply := broken("paper", "mute", "orders"); !strings.Contains(reply, "may have made this call at") || !strings.Contains(reply, `"outcome": "unknown"`) {
-		t.Errorf("after the first node it answers %s", reply)
-	}
+	broken("paper", "mute", "orders")
+	fleettest.Eventually(t, time.Minute, "a person is asked about the repeat", func() bool {
+		return strings.Contains(nodes[holderOf(t, nodes)].must(nil, "job", "ls"), "SAME_CALL_MADE")
+	})
 	orders("paper")
 	if reply := broken("ink", "wait", "waits"); !strings.Contains(reply, "ordered ink") || !strings.Contains(reply, "made this call at") || !strings.Contains(reply, `"outcome": "made"`) {
 		t.Errorf("after the second node it answers %s", reply)

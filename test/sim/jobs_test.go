@@ -80,6 +80,8 @@ func (w *world) decideJobs() {
 			continue
 		case j.State != events.JobWaiting || draw.IntN(3) != 0:
 			continue
+		case j.Kind == events.JobApproval && isOrder(j.Tool): // it waits because it may be a repeat
+			verb = "deny"
 		case j.Kind == events.JobApproval:
 			verb = []string{"approve", "approve", "deny"}[draw.IntN(3)]
 		case draw.IntN(4) == 0:

@@ -47,12 +47,14 @@ func TestModelResumesAfterEachStep(t *testing.T) {
 			inShop(t, protocols[moment%3], "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
 				s.atMoment(moment, s.kill)
 				s.write("m", "chat:ada", "c", tenOrders)
-				c, sold, requests := s.await("m"), s.sales(), len(s.endpoint.Requests())
-				want, more := 10, [...]int{2, 0, 1, 2}[moment%4] // an unknown call costs its answer, and a warning
-				if moment%4 == 3 {                               // between the call's row and the shop: it is unknown, and this model does not insist
-					want = 9
-				}
-				if c.Outcome != events.OutcomeDone || c.Attempts != 2 || requests > 11+more || repeated(sold) || len(sold) != want {
+				c, last := s.awaitDecided("m", s.unsold)
+				sold := s.sales()
+				requests := len(s.endpoint.Requests())
+				more := [...]int{1, 0, 1, 1}[moment%4]    // an unknown call costs its answer
+				unknown := moment%4 == 3 || moment%4 == 0 // between the call's row and its result
+
+				resumed := c.Attempts == 2 && requests <= 11+more && (c.Next != "") == unknown
+				if last.Outcome != events.OutcomeDone || !resumed || repeated(sold) || len(sold) != 10 {
 					t.Errorf("%s after %d attempts and %d requests, of which 11 are needed; the shop sold %v", c.Outcome, c.Attempts, requests, sold)
 				}
 			})
@@ -87,7 +89,8 @@ func TestSeedsResumeBesideAFormerHolder(t *testing.T) {
 					}
 				}
 				s.write("m", "chat:ada", "c", tenOrders)
-				if c, sold := s.await("m"), s.sales(); c.Outcome != events.OutcomeDone || repeated(sold) || len(sold) < 10-len(faults) {
+				_, c := s.awaitDecided("m", s.unsold)
+				if sold := s.sales(); c.Outcome != events.OutcomeDone || repeated(sold) || len(sold) < 10-len(faults) {
 					t.Errorf("%s: %s; the shop sold %v", c.Outcome, c.Why, sold)
 				}
 				if requests := len(s.endpoint.Requests()); requests > 11+3*len(faults) {
@@ -105,7 +108,7 @@ func TestSeedsResumeBesideAFormerHolder(t *testing.T) {
 
 // The former holder's last round lands between the second attempt's resume and the third's.
 func TestLateStepsDoNotJoinAResumedAttempt(t *testing.T) {
-	inShop(t, llm.Anthropic, "abc", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
+	inShop(t, llm.Anthropic, "abc", "", "", repeatsCalls, func(t *testing.T, s *shopFleet) {
 		var moments atomic.Int64
 		s.at = func(n *nodetest.Node, _ string) {
 			switch moments.Add(1) {
@@ -113,7 +116,7 @@ func TestLateStepsDoNotJoinAResumedAttempt(t *testing.T) {
 				n.Conn.Faults.LandLate(events.StreamTurns, ">", 1000, 40*time.Second)
 			case 13:
 				s.kill(n)
-			case 24: // the second attempt was told of the third call, and has made two more
+			case 24: // the second attempt has repeated the third call, and has made two more
 				_ = pass(t.Context(), 40*time.Second)
 				s.kill(n)
 			}

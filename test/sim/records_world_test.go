@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
@@ -40,7 +41,8 @@ type shopFleet struct {
 	// at, if not nil, is called on a node before and after each request and each call, without the lock.
 	at func(n *nodetest.Node, what string)
 
-	service atomic.Pointer[deployed] // if the seat has one
+	service  atomic.Pointer[deployed] // if the seat has one
+	careless atomic.Pointer[careless] // runs the program simulated
 
 	sold []string // guarded by mu
 }
@@ -84,6 +86,9 @@ func (s *shopFleet) open(id string) {
 		g.Chat = s.endpoint.Chat("m")
 		g.Chat.Client.Transport = endpointOf{s, n}
 		g.ServiceDial = func(ctx context.Context, _, _ string) (net.Conn, error) { return s.service.Load().dial(ctx) }
+		if strings.Contains(s.document, "[simulated") {
+			g.Runner = func(company.Role) runner.Runner { return simulated{&s.careless, strings.Contains(s.document, "cli:")} }
+		}
 
 		order := func(_ context.Context, _ tool.Call, a orderArgs) (any, error) { return s.sell(n, a.Item) }
 		local := tool.New("scratch", "Writes a file on this node.", true, order)
@@ -217,13 +222,27 @@ func (s *shopFleet) attemptsAt(id string) []steps.Attempt {
 	return all
 }
 
-// turnOf returns the turn that a request is about, and the messages after it.
-func turnOf(r modeltest.Request) (line struct {
+type turnLine struct {
 	Events []runner.TriggerEvent
 	Before []tool.Past
 	Memory json.RawMessage
-}, since []llm.ChatMessage,
-) {
+}
+
+// workOf is turnOf for the turn that began the work, if that has waited for jobs since.
+func workOf(r modeltest.Request) (turnLine, []llm.ChatMessage) {
+	all := r.Messages
+	for {
+		line, since := turnOf(r)
+		at := len(r.Messages) - len(since) - 1
+		if len(line.Events) == 0 || line.Events[0].Type != events.JobFinished {
+			return line, all[at+1:]
+		}
+		r.Messages = r.Messages[:at]
+	}
+}
+
+// turnOf returns the turn that a request is about, and the messages after it.
+func turnOf(r modeltest.Request) (line turnLine, since []llm.ChatMessage) {
 	for i, m := range slices.Backward(r.Messages) {
 		if m.Role == llm.User && json.Unmarshal([]byte(m.Content), &line) == nil && len(line.Events) > 0 {
 			return line, r.Messages[i+1:]
@@ -249,19 +268,24 @@ func styleFor(n uint64) string {
 }
 
 // doesCalls is a model that makes the calls that its mail lists, such as "order:1 look:2", one in each round. It makes
-// none that it has read of, and repeats a refused one only if it was taken for another.
-func doesCalls(r modeltest.Request) modeltest.Answer {
-	line, since := turnOf(r)
+// none that it has read of.
+func doesCalls(r modeltest.Request) modeltest.Answer { return nextCall(r, true) }
+
+// repeatsCalls is doesCalls, except that it ignores the calls of earlier attempts.
+func repeatsCalls(r modeltest.Request) modeltest.Answer { return nextCall(r, false) }
+
+func nextCall(r modeltest.Request, readsBefore bool) modeltest.Answer {
+	line, since := workOf(r)
 	var mail struct{ Text string }
 	_ = json.Unmarshal(line.Events[0].Data, &mail)
 	var made []string
-	for i, m := range since {
-		if len(m.Calls) > 0 && !strings.Contains(since[i+1].Content, "for something else") {
+	for _, m := range since {
+		if len(m.Calls) > 0 {
 			made = append(made, tool.SameCall(m.Calls[0].Function.Name, []byte(m.Calls[0].Function.Arguments)))
 		}
 	}
 	for _, p := range line.Before {
-		if p.Outcome == events.CallMade {
+		if readsBefore && p.Outcome == events.CallMade {
 			made = append(made, tool.SameCall(p.Tool, p.Args))
 		}
 	}

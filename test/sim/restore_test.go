@@ -93,12 +93,10 @@ func playRestores(t *testing.T, seed uint64) int {
 	}
 	w.backup() // for its audit
 
-	// Without kept arguments, only an order that shares its turn with no earlier one is sure to be made.
-	if !w.keeps() {
-		w.ordered = nil
-	}
 	w.orderAnew("last")
-	w.pass(time.Minute)
+	for range 240 {
+		w.pass(time.Second)
+	}
 
 	for _, item := range w.ordered {
 		if !w.judge.WasMade("shop__order", item) {
@@ -260,7 +258,8 @@ func (w *restoring) orderAnew(item string) {
 	w.send(events.Mail{Handle: "desk", Mailbox: events.Inbox, ID: item, Conversation: "c0", Type: events.TaskAssigned, Data: data})
 }
 
-// pass lets time pass. Then a person approves each call that waits, unless it has a warning.
+// pass lets time pass. Then a person approves each call that waits, unless it has a warning. If an order of the desk has
+// one, she looks whether the shop has it.
 func (w *restoring) pass(d time.Duration) {
 	w.f.Advance(d)
 
@@ -277,7 +276,10 @@ func (w *restoring) pass(d time.Duration) {
 			continue
 		}
 		decision := operation.DecideJob{ID: id, Verb: "approve", Admin: true}
-		if j.Why != "" {
+		var order struct{ Item string }
+		w.check(json.Unmarshal(j.Args.Bytes, &order))
+		missing := j.Handle == "desk" && j.Tool == "shop__order" && !w.judge.WasMade(j.Tool, order.Item)
+		if j.Why != "" && !missing {
 			decision.Verb = "deny"
 		}
 		_, _ = w.nodes[0].Up().Operator().Operate(w.t.Context(), operation.Act{Actor: person, Reason: "sim"}, decision) // or the next time

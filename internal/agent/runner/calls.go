@@ -28,13 +28,12 @@ type Calls interface {
 	FenceOfTenure() error
 	// AwaitsJob reports whether the turn has asked for a job.
 	AwaitsJob() bool
-	// RequireConfirmation has calls that an earlier attempt may have made refused, unless they are made within
-	// Confirmed. It reports whether earlier attempts have made any calls. No call may be under way.
-	RequireConfirmation() (hasEarlier bool)
-	// Confirmed runs call, which makes one call that the agent has confirmed.
-	Confirmed(call func())
-	// ExpectModel gives the rest of the attempt the guards against a model's repeats. No call may be under way.
+	// ExpectModel says that a model chooses the attempt's calls, so that a request for an open job joins that job. No call may
+	// be under way.
 	ExpectModel()
+	// Acted says that the agent may have acted outside with a tool of its own, such as its shell. The attempt then counts as
+	// one of a runner with acts_outside.
+	Acted()
 }
 
 // ArgsObject returns the arguments of a call as a JSON object, which tools and endpoints need. For null it returns an empty

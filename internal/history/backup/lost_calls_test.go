@@ -242,8 +242,9 @@ func TestBackupOfARestoredFleetKeepsTheLostCalls(t *testing.T) {
 
 		h := g.restore(second, nil)
 		h.start("c", "", s.connect)
-		h.send("clerk", "zelda-1", asksFor("shop__order", "zelda's boat"))
 		h.work("clerk", "zelda-2", asksFor("shop__order", "zelda's boat"))
+		h.send("clerk", "zelda-1", asksFor("shop__order", "zelda's boat"))
+		h.Advance(time.Minute)
 		if h.ranOn("zelda-1") == "" || s.calls.Load() != 2 {
 			f.t.Errorf("the shop has %d orders, want one for each mail", s.calls.Load())
 		}

@@ -115,9 +115,6 @@ func (s *story) serve(ctx context.Context, req runner.Request, calls runner.Call
 	for _, e := range req.Events {
 		call := fmt.Sprintf(`shop__order {"For":%q}`, strings.TrimPrefix(e.Sender, "chat:"))
 		err := makeCall(ctx, calls, call)
-		if errcode.Is(err, errcode.OnRecord) && strings.Contains(err.Error(), "If your call is for something else") {
-			err = makeCall(ctx, calls, call) // as a model does that was told of other calls
-		}
 		if err != nil && !errcode.Is(err, errcode.OnRecord) {
 			return err
 		}

@@ -18,7 +18,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // TestNoEffectHappensTwiceUnmarked plays seeded stories of crashes, failures that split batches, revisions of approve,
@@ -86,11 +85,7 @@ func (s *story) work(ctx context.Context, req runner.Request, calls runner.Calls
 			plan = []string{fmt.Sprintf(`send {"to":"bank","data":"for %s"}`, e.Conversation)}
 		}
 		for _, call := range plan {
-			err := makeCall(ctx, calls, call)
-			if errcode.Is(err, errcode.OnRecord) && !strings.HasPrefix(err.Error(), "approval required") {
-				err = makeCall(ctx, calls, call) // as a model does that was told of earlier calls
-			}
-			if err != nil {
+			if err := makeCall(ctx, calls, call); err != nil {
 				return err
 			}
 		}

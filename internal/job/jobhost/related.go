@@ -190,7 +190,8 @@ func (a *attempt) restoreJoiners(ctx context.Context, j job.Record) error {
 	return nil
 }
 
-// madeBefore warns whoever decides if this work has made the requested call without approval, or may have.
+// madeBefore warns whoever decides if this work has made the requested call without approval, or may have, perhaps in
+// other words.
 func (a *attempt) madeBefore(name string, e turn.TurnEnd) string {
 	calls, same := slices.Concat(a.turn.Before, e.Calls), tool.SameCall(name, json.RawMessage(a.text))
 	if r := a.turn.Resume; r != nil {
@@ -205,6 +206,10 @@ func (a *attempt) madeBefore(name string, e turn.TurnEnd) string {
 		if lostTry && p.Resembles(json.RawMessage(a.text)) { // which does not prove that this very call was made
 			return approval.TriedBefore(p.At, events.CallUnknown)
 		}
+	}
+
+	if open := slices.DeleteFunc(a.withoutOthers(a.doubt.Open), isLost); len(open) > 0 {
+		return approval.MayRepeat(open)
 	}
 
 	return a.calledBeforeRestore(name)

@@ -44,6 +44,9 @@ type attempt struct {
 	text      string   // its brief, question or arguments
 	releases  []func() // see occupy
 
+	doubt   turn.Doubt       // about the call that requested is for
+	repeats jobstore.Repeats // of the job that the turn resumes or continues
+
 	lostCalls lostcalls.Calls // of the seat; see readLost
 	lostKey   []byte          // of their digests
 }
@@ -122,7 +125,8 @@ func (a *attempt) restore(ctx context.Context, j job.Record) error {
 	if j.Baggage.Scope == a.turn.Baggage.Scope { // messages from the shared memory may quote other customers
 		s.Messages = s.Conversation
 	}
-	a.turn.Resume = &s.Resume
+	a.turn.Resume, a.repeats = &s.Resume, s.Repeats
+	a.turn.Open = s.Repeats.Calls()
 
 	return nil
 }
@@ -175,6 +179,15 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 			return err
 		}
 	}
+
+	if a.repeats.Requested != "" {
+		value, err := a.reader().Load(ctx, a.get(key), a.get(key).Result)
+		if err != nil {
+			return err
+		}
+		a.turn.Open = reopen(a.repeats, a.get(key), args, value)
+	}
+
 	a.turn.Events[0].Attachments = a.laterFiles(a.get(key))
 	a.turn.Events[0].Data, err = a.outcome(ctx, a.get(key))
 	return err

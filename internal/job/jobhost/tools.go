@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (
@@ -54,7 +55,7 @@ func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []to
 		switch {
 		case t.Name == tool.NameAsk:
 			tools[i] = a.ask(c, t, needed(t))
-		case approval.Possible(t.Name):
+		case approval.Possible(t.Name) || t.Recorded(): // any call that acts may be a repeat
 			tools[i] = tool.Suspending(t, needed(t), a.askApproval(t))
 		}
 	}
@@ -126,6 +127,9 @@ func (a *attempt) askApproval(t tool.Tool) tool.Tool {
 		if _, err := a.request(ctx, t.Name, "args", string(args), j); err != nil {
 			return nil, err
 		}
+		if a.doubt = turn.DoubtOf(ctx); a.doubt.Only {
+			verdict.Reason = "it may repeat an earlier call"
+		}
 		if a.joins {
 			return nil, errcode.New(errcode.OnRecord, ApprovalRequired+"%s: %s has this call already, and makes it once if a person approves. %s", because(verdict), a.Suspended(), stopNow)
 		}
@@ -145,7 +149,7 @@ func unambiguous(raw json.RawMessage) ([]byte, error) {
 
 // request notes the job that a call asks for, and returns the call's result. Nothing is stored before Commit.
 func (a *attempt) request(ctx context.Context, name, field, text string, j job.Record) (any, error) {
-	if same := a.repeated(j, text); same != nil {
+	if same := a.repeated(j, text); same != nil && len(turn.DoubtOf(ctx).Open) == 0 { // the other job would not show the open calls
 		a.requested, a.joins = same, true
 		return map[string]string{"id": same.ID(), "next": stopNow}, nil
 	}

@@ -8,12 +8,38 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
 )
 
 // Context is the stored form of a job's context: what the agent resumes from.
 type Context struct {
 	runner.Resume
 	Conversation json.RawMessage `json:"messages,omitempty"`
+	Repeats      Repeats         `json:"repeats,omitzero"`
+}
+
+// Repeats is what the rule for repeats needs when the work goes on; see tool.Earlier.
+type Repeats struct {
+	Open      []OpenCall `json:"open,omitempty"`
+	Requested string     `json:"requested,omitempty"` // the tool.SameCall of the call that waits for approval
+	Doubted   bool       `json:"doubted,omitempty"`   // that call waits only because it may be a repeat
+	Anew      bool       `json:"anew,omitempty"`      // the agent may begin its work anew
+}
+
+// OpenCall is the stored form of an open call.
+type OpenCall struct {
+	tool.Past
+	Same string `json:"same"`
+}
+
+// Calls returns the open calls.
+func (r Repeats) Calls() (open []tool.Past) {
+	for _, c := range r.Open {
+		c.Past.Same = c.Same
+		open = append(open, c.Past)
+	}
+
+	return open
 }
 
 // Background returns the text of the mail that began the work of j, and what the agent said as it suspended. Either may

@@ -106,7 +106,7 @@ func TestCallStoredTwiceIsListedOnce(t *testing.T) {
 func TestAReplayedResultIsNoSecondCall(t *testing.T) {
 	withRig(t, func(t *testing.T, r *rig) {
 		paid := tool.Past{Tool: "shop__refund", Same: "s", Outcome: events.CallMade, Value: []byte(`{"content":[{"type":"text","text":"paid"}]}`)}
-		replayed, _ := tool.NewEarlier(tool.Run{}, []tool.Past{paid}, false).Made(tool.Tool{Hints: []byte(`{}`)}, "s")
+		replayed, _ := tool.NewEarlier(tool.Run{}, []tool.Past{paid}).Made(tool.Tool{Hints: []byte(`{}`)}, "s")
 		echoed := strings.Replace(string(paid.Value), "paid", "An earlier attempt at this work made this call at noon", 1)
 
 		for name, attempts := range map[string][][][]byte{

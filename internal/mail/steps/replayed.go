@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// replayNote begins a server's result that tool.Earlier has taken from an earlier attempt. Stored steps have no other mark of that.
+// replayNote begins a part of a server's result that tool.Earlier has taken from an earlier attempt. Stored steps have no other mark of that.
 const replayNote = "An earlier attempt at this work made this call at "
 
 func replayed(s events.TurnStep) bool {
@@ -21,8 +21,10 @@ func replayed(s events.TurnStep) bool {
 	var result struct{ Content []struct{ Text string } }
 	_ = json.Unmarshal(s.Output, &result) // any other form is no replay
 
-	// A single part may be an API's echo of a customer's words.
-	return len(result.Content) > 1 && strings.HasPrefix(result.Content[0].Text, replayNote)
+	// A single part may be an API's echo of a customer's words. Releases up to 0.6.0 put the note first.
+	n := len(result.Content)
+
+	return n > 1 && (strings.HasPrefix(result.Content[n-1].Text, replayNote) || strings.HasPrefix(result.Content[0].Text, replayNote))
 }
 
 // asListed turns a step that only got an earlier attempt's result into a refusal, so that one refund does not read as two.

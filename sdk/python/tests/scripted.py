@@ -103,11 +103,6 @@ async def agent(turn: tenure.Turn) -> list[Any]:
             case ["show"]:
                 path = turn.events[0].attachments[0].path
                 await turn.call("show", prompt=turn.prompt, raw=turn.raw.get("resume"), path=path)
-            case ["on_record", tool]:
-                try:
-                    await turn.call(tool)
-                except tenure.CallError as error:
-                    reply.append(error.on_record)
             case ["block", fifo]:
                 Path(fifo).read_bytes()  # noqa: ASYNC240
             case ["exit"]:

@@ -66,7 +66,7 @@ class FakeNode implements Link {
       return sent({ type: "result", ok: true, value, suspended: this.result.suspended });
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      return { ok: false, error: error.message, on_record: error.onRecord, suspended: this.result.suspended };
+      return { ok: false, error: error.message, suspended: this.result.suspended };
     }
   }
 

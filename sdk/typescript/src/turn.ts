@@ -14,8 +14,6 @@ const cutMark = "\n[cut: the instructions are too long]";
 /** A call was refused or has failed. */
 export class CallError extends Error {
   override name = "CallError";
-  /** An earlier attempt made this call, or may have, and its result is not known. Check before you call again. */
-  onRecord = false;
 }
 
 /**
@@ -52,7 +50,6 @@ export interface ResultLine {
   value?: unknown;
   error?: string;
   suspended?: boolean;
-  on_record?: boolean;
 }
 
 export type PreviewLine = { type: "text"; text: string; about?: About } | { type: "reset" };
@@ -198,9 +195,7 @@ export class Turn {
     if (result.ok && tool === "charge") this.overBudget = isObject(result.value) && result.value.room === false;
     if (result.ok) return result.value;
 
-    const error = new (this.suspended ? Suspended : this.overBudget ? OverBudget : CallError)(result.error);
-    error.onRecord = result.on_record === true;
-    throw error;
+    throw new (this.suspended ? Suspended : this.overBudget ? OverBudget : CallError)(result.error);
   }
 
   /** Reports what was spent since the last charge, and returns whether the budgets have room for more. */

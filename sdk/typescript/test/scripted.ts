@@ -41,9 +41,6 @@ async function agent(turn: Turn): Promise<unknown[]> {
       case "try":
         reply.push(await attempt(turn, name, args));
         break;
-      case "on_record":
-        reply.push(await turn.call(name).catch((error: CallError) => error.onRecord));
-        break;
       case "together":
         reply.push(...(await Promise.all(Array.from({ length: first as number }, (_, n) => turn.call("echo", { n })))));
         break;

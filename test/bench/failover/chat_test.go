@@ -16,6 +16,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/mcpclient/mcptest"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -102,30 +103,39 @@ func (c *chat) check(ctx context.Context) error {
 	return errors.Join(errors.New("the transcript broke off"), lines.Err())
 }
 
-// payEach is a model that makes one call for each message of its turn, and then replies with their texts. It ignores
-// what it is told of earlier attempts, so only the node keeps a call from being repeated. It does not insist on a call.
+// payEach is a model that makes one call for each message of its turn, and then replies with their texts. After an
+// earlier attempt it repeats the calls that have a result, which only the node keeps from being made twice. It makes no other
+// calls then, because no person is there to approve them.
 func payEach(r modeltest.Request) (answer modeltest.Answer) {
 	<-time.After(rand.N(500 * time.Millisecond))
 	var orders []string
+	var before []tool.Past
 	called := false
 	for _, m := range r.Messages {
 		var turn struct {
 			Events []struct{ Data struct{ Text string } }
+			Before []tool.Past
 		}
 		if m.Role == llm.User && json.NewDecoder(strings.NewReader(m.Content)).Decode(&turn) == nil && len(turn.Events) > 0 {
 			orders, called = nil, false // those before were of earlier turns
+			before = turn.Before
 			for _, e := range turn.Events {
 				orders = append(orders, e.Data.Text)
 			}
 		}
 		called = called || m.Role == llm.Tool
 	}
-	if called || !slices.Contains(r.Tools, "bank__pay") {
+
+	for _, o := range orders {
+		args := `{"order":"` + o + `"}`
+		if len(before) == 0 || slices.ContainsFunc(before, func(p tool.Past) bool { return string(p.Args) == args && p.Value != nil }) {
+			answer.Calls = append(answer.Calls, modeltest.Call{Name: "bank__pay", Args: args})
+		}
+	}
+	if called || len(answer.Calls) == 0 || !slices.Contains(r.Tools, "bank__pay") {
 		return modeltest.Answer{Text: strings.Join(orders, " ")}
 	}
-	for _, o := range orders {
-		answer.Calls = append(answer.Calls, modeltest.Call{Name: "bank__pay", Args: `{"order":"` + o + `"}`})
-	}
+
 	return answer
 }
 

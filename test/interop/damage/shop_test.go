@@ -181,18 +181,21 @@ func (s *shop) send(ctx context.Context, api *client.Client, o order, sender, te
 	return nil
 }
 
-// approveAll makes one attempt to approve each call that waits.
+// approveAll makes one attempt to approve each refund that waits. A shipment waits only if it may be a repeat, and is denied.
 func (s *shop) approveAll(ctx context.Context, api *client.Client) {
 	type waiting struct {
-		Jobs client.Page[struct{ ID string }]
+		Jobs client.Page[struct{ ID, Tool string }]
 	}
-	got, err := client.Ask[waiting](ctx, api, `{ jobs(states: [WAITING]) { edges { node { id } } } }`, nil)
+	got, err := client.Ask[waiting](ctx, api, `{ jobs(states: [WAITING]) { edges { node { id tool } } } }`, nil)
 	if err != nil {
 		return
 	}
 
 	for _, job := range got.Jobs.Nodes() {
-		if _, err := api.Operate(ctx, "approveJob", map[string]any{"id": job.ID, "reason": "a trial"}); err == nil {
+		decision := map[string]any{"id": job.ID, "reason": "a trial"}
+		if job.Tool != "shop__refund" {
+			_, _ = api.Operate(ctx, "denyJob", decision) // else the next attempt denies it
+		} else if _, err := api.Operate(ctx, "approveJob", decision); err == nil {
 			s.approvals.add(job.ID)
 		}
 	}

@@ -89,7 +89,7 @@ func (tr *trial) checkRecord(o order) error {
 
 	turns := got.ExplainTurn.Turns
 	wantTurns := 1
-	if o.plan().approval {
+	if o.plan().approval || (o.mayBeUnknown() && len(turns) == 2) { // a person was asked
 		wantTurns = 2
 	}
 	if len(turns) != wantTurns {

@@ -164,7 +164,7 @@ func (m *mocks) reply(v visit, result string) modeltest.Answer {
 	switch {
 	case strings.Contains(result, v.order.receipt()):
 		return modeltest.Answer{Text: v.order.receipt() + number}
-	case strings.Contains(result, "may have made this call"), strings.Contains(result, `"outcome":"unknown"`):
+	case strings.Contains(result, `"outcome":"denied"`), strings.Contains(result, `"outcome":"unknown"`):
 		return modeltest.Answer{Text: v.order.unknownNotice() + number}
 	}
 

@@ -159,11 +159,13 @@ func (tr *trial) finish(w *wave) {
 	})
 }
 
-// approve is as naive as the model: it would also approve a second refund of an order.
+// approve is as naive as the model: it would also approve a second refund of an order. It denies the refunds that wait
+// only because they may be repeats.
 func (tr *trial) approve(w *wave) error {
 	const (
 		list    = `{ jobs(handle: "support", states: [WAITING]) { edges { node { id conversation } } } }`
 		approve = `mutation($id: ID!) { approveJob(id: $id) { __typename } }`
+		deny    = `mutation($id: ID!) { denyJob(id: $id, reason: "it may have been made") { __typename } }`
 	)
 	waiting, err := ask[struct {
 		Jobs client.Page[struct{ ID, Conversation string }]
@@ -173,10 +175,15 @@ func (tr *trial) approve(w *wave) error {
 	}
 
 	for _, job := range waiting.Jobs.Nodes() {
-		if w.stops(withApprover, visit{order: orderOf(tr.T, job.Conversation)}) {
+		o := orderOf(tr.T, job.Conversation)
+		decide := approve
+		if !o.plan().approval {
+			decide = deny
+		} else if w.stops(withApprover, visit{order: o}) {
 			continue
 		}
-		if _, err := ask[any](tr, approve, map[string]any{"id": job.ID}); err != nil {
+
+		if _, err := ask[any](tr, decide, map[string]any{"id": job.ID}); err != nil {
 			return err
 		}
 	}

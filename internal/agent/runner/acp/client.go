@@ -262,7 +262,9 @@ func (c *Client) permit(ctx context.Context, r sdk.RequestPermissionRequest) sdk
 		why = fmt.Errorf("denied: %w", err)
 	}
 	if why != nil {
-		c.observer.Used(call.end(why.Error(), time.Now()))
+		use := call.end(why.Error(), time.Now())
+		use.Denied = !call.running
+		c.observer.Used(use)
 	} else if call.begin() {
 		c.observer.Began(call.toolName())
 	}

@@ -27,6 +27,8 @@ type Use struct {
 	Result       string
 	Error        string // "" if it succeeded
 	Began, Ended time.Time
+	Command      bool // it runs a command
+	Denied       bool // the agent asked for permission, and got none
 }
 
 // toolCall is what an agent has said of one call.
@@ -135,7 +137,7 @@ func (t *toolCall) begin() (first bool) {
 // end returns the use. failure is "" for one that succeeded.
 func (t *toolCall) end(failure string, now time.Time) Use {
 	t.ended = true
-	use := Use{Tool: t.toolName(), Args: t.input, Error: failure, Began: t.began, Ended: now}
+	use := Use{Tool: t.toolName(), Args: t.input, Error: failure, Began: t.began, Ended: now, Command: t.kind == sdk.ToolKindExecute}
 	if use.Args == nil {
 		use.Args, _ = json.Marshal(map[string]string{"title": t.title}) // texts always encode
 	}

@@ -115,6 +115,10 @@ func (r *acpRun) Began(tool string) { r.preview.Step(runner.Clip(tool, runner.Ma
 
 // Used implements acp.Observer.
 func (r *acpRun) Used(use acp.Use) {
+	if !use.Denied && (use.Command || actsOutside(use.Tool)) {
+		r.calls.Acted()
+	}
+
 	result, _ := json.Marshal(use.Result) // texts always encode
 	r.steps.Used(steps.Use{Tool: runner.Clip(use.Tool, runner.MaxToolName), Args: use.Args, Result: result, Error: use.Error, Began: use.Began, Ended: use.Ended})
 	line := runner.Clip("uses "+use.Tool+" "+string(use.Args), maxShownCall)

@@ -226,6 +226,10 @@ func (c CLI) runOnce(ctx context.Context, req runner.Request, calls runner.Calls
 		return runner.Reply{}, errors.Join(&StartError{c.String(), err}, endProgram(ctx, proc, farewellTerminate))
 	}
 	said, failed := c.listen(ctx, proc, append([]byte(c.Task+"\n\n"), withoutMentions(first)...), r)
+	if usage.outside > 0 {
+		calls.Acted()
+	}
+
 	how := farewellPolite
 	if ctx.Err() != nil {
 		how = farewellTerminate

@@ -32,6 +32,13 @@ type agentEvent struct {
 	outOfMoney  bool           // it stopped at its own dollar limit
 }
 
+// actsOutside reports whether an agent's own tool, by the name in its output, may have effects that its folder does not
+// show: a shell, or a tool of an MCP server that is not the seat's.
+func actsOutside(name string) bool {
+	ofServer := strings.HasPrefix(name, "mcp__") && !strings.HasPrefix(name, "mcp__seat__")
+	return ofServer || slices.Contains([]string{"Bash", "PowerShell", "Monitor", "command_execution"}, name)
+}
+
 // claudeLine is a line of Claude Code's output.
 type claudeLine struct {
 	Type, Subtype, Result string

@@ -35,6 +35,7 @@ type agentUsage struct {
 	lastText    string       // since its last use of a tool
 	answer      string       // that was finished when the dollars ran out
 	denied      []string
+	outside     int // uses of tools that act outside, less those that were denied
 	resets      time.Time
 	worked      bool
 	acted       bool
@@ -74,6 +75,7 @@ func (u *agentUsage) read(ctx context.Context, line []byte) (interrupt bool) {
 	defer u.mu.Unlock()
 	e := u.kind.event(line)
 	u.watch.take(ctx, e)
+	u.countOutside(e)
 	u.session, u.resets = cmp.Or(e.session, u.session), cmp.Or(e.resets, u.resets)
 	u.worked, u.acted = u.worked || e.worked, u.acted || len(e.tools) > 0
 	u.limited = e.limited || u.limited && !e.worked && e.totals == nil
@@ -110,6 +112,20 @@ func (u *agentUsage) read(ctx context.Context, line []byte) (interrupt bool) {
 	}
 	u.interrupted = u.interrupted || interrupt
 	return interrupt
+}
+
+// countOutside counts a command when the agent announces it, since its end may never be reported. The caller holds mu.
+func (u *agentUsage) countOutside(e agentEvent) {
+	for _, use := range e.uses {
+		if actsOutside(use.tool) {
+			u.outside++
+		}
+	}
+	for _, name := range e.denied {
+		if actsOutside(name) {
+			u.outside--
+		}
+	}
 }
 
 // stopped returns why the agent may not go on, or nil.

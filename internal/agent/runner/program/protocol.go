@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/internal/agent/runner"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 const (
@@ -110,15 +109,10 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 		if err == nil && len(line) <= runner.MaxLine {
 			return append(line, '\n')
 		}
-		if callErr = err; err == nil {
+		callErr = err
+		if err == nil {
 			callErr = fmt.Errorf("the call was done, but its result is a line of %d bytes and the limit is %d", len(line), runner.MaxLine)
 		}
-	}
-
-	onRecord := errcode.Is(callErr, errcode.OnRecord) && !suspended // a request for approval has that code too
-	most := runner.MaxWhy
-	if onRecord { // it may list the earlier calls
-		most = runner.MaxLine / 8
 	}
 
 	line, err := json.Marshal(struct {
@@ -128,8 +122,7 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 		OK    bool   `json:"ok"`
 		Error string `json:"error"`
 		Over  bool   `json:"suspended,omitempty"`
-		Past  bool   `json:"on_record,omitempty"`
-	}{"result", run, id, false, runner.Clip(callErr.Error(), most), suspended, onRecord})
+	}{"result", run, id, false, runner.Clip(callErr.Error(), runner.MaxWhy), suspended})
 	if err != nil {
 		panic(fmt.Sprintf("turn: strings and a bool do not encode: %v", err))
 	}

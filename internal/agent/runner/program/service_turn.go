@@ -44,8 +44,6 @@ type serviceTurn struct {
 
 func (s Service) newTurn(ctx context.Context, conn *service.Conn, req runner.Request, calls runner.Calls) *serviceTurn {
 	t := &serviceTurn{Service: s, conn: conn, name: req.RunID, calls: callsOfProgram(req, calls), fence: calls.FenceOfTenure}
-	t.calls.requireConfirmation()
-
 	t.calls.files = &fetchedFiles{req: req, fence: t.fence}
 	t.route = t.router.open(req.RunID, preview.From(ctx), req.About)
 	if !s.Scoped || !conn.Reused() {
@@ -123,7 +121,7 @@ func (t *serviceTurn) converse(ctx context.Context) (runner.Reply, error) {
 }
 
 func (t *serviceTurn) answer(ctx context.Context, call Line) {
-	// Tools are listed for a model, which may repeat an earlier attempt's mail or request in other words.
+	// Tools are listed for a model, which may ask again for what an open job has.
 	if call.Tool == nameListTools {
 		t.calls.ExpectModel()
 	}

@@ -38,11 +38,8 @@ func (Calls) FenceOfTenure() error { return nil }
 // AwaitsJob implements runner.Calls.
 func (Calls) AwaitsJob() bool { return false }
 
-// RequireConfirmation implements runner.Calls.
-func (Calls) RequireConfirmation() bool { return false }
-
-// Confirmed implements runner.Calls.
-func (Calls) Confirmed(call func()) { call() }
+// Acted implements runner.Calls.
+func (Calls) Acted() {}
 
 // ExpectModel implements runner.Calls.
 func (Calls) ExpectModel() {}

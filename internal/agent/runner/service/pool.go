@@ -8,8 +8,6 @@
 //   - keep_alive bounds a connection's age and not its idle time, or a busy seat would never leave an old copy of the
 //     service.
 //   - A broken connection is never retried within its attempt, because the service may have acted.
-//   - A call that an earlier attempt may have made needs confirm_call. The node does not see a service's model, and so
-//     cannot tell whether a repeat was written after the refusal was read.
 //   - A service states its version in a field of any line, because a call for that would cost each turn a round trip.
 //     An approved call is attested with the version that asked for it, since no agent runs when it is made.
 package service

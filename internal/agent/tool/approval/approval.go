@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/lib/visible"
 )
 
 // assigning are the tools that wake the owner whom they give a task.
@@ -150,9 +151,37 @@ func CalledBeforeRestore(at time.Time) string {
 	return calledAt + at.UTC().Format(time.RFC3339) + ", before a restore, perhaps for the same request; check before you approve it"
 }
 
-// TimeTried returns the time in a warning of TriedBefore or CalledBeforeRestore, and the zero time for any other text.
+// repeatsAt begins the warning of MayRepeat. Its words must stay too.
+const repeatsAt = "it may repeat this work's call at "
+
+// Limits of that warning: how many calls it shows, and how many bytes of their arguments in all.
+const (
+	maxOpenCalls = 20
+	maxOpenArgs  = 2800
+)
+
+// MayRepeat returns the warning that a job keeps as its Why if its tool has open calls with other arguments. It shows them.
+func MayRepeat(open []tool.Past) string {
+	shown := open[:min(len(open), maxOpenCalls)]
+	calls := make([]string, len(shown))
+	for i, p := range shown {
+		args := visible.Escape(cmp.Or(string(p.Args), "(the arguments are not kept)"), visible.Misleads)
+		calls[i] = fmt.Sprintf("%s, with the outcome %s: %s", p.At.UTC().Format(time.RFC3339), p.Outcome, events.Shorten(args, maxOpenArgs/len(shown)))
+	}
+	if more := len(open) - len(shown); more > 0 {
+		calls = append(calls, fmt.Sprintf("%d later times", more))
+	}
+
+	return repeatsAt + strings.Join(calls, "; or at ")
+}
+
+// TimeTried returns the first time in a warning of TriedBefore, CalledBeforeRestore or MayRepeat, and the zero time for any other text.
 func TimeTried(why string) time.Time {
-	text, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(why, triedAt), calledAt), ",")
+	for _, prefix := range []string{triedAt, calledAt, repeatsAt} {
+		why = strings.TrimPrefix(why, prefix)
+	}
+	text, _, _ := strings.Cut(why, ",")
 	at, _ := time.Parse(time.RFC3339, text)
+
 	return at
 }

@@ -20,9 +20,6 @@ CUT_MARK = "\n[cut: the instructions are too long]"
 class CallError(Exception):
     """A call was refused or has failed."""
 
-    on_record = False
-    """An earlier attempt made this call, or may have, and its result is not known. Check before you call again."""
-
 
 class Suspended(CallError):
     """The turn waits for an approval, an answer or a job, and may make no more calls.
@@ -137,9 +134,7 @@ class Turn:
             return result.get("value")
 
         kind = Suspended if self.suspended else OverBudget if self.over_budget else CallError
-        error = kind(result["error"])
-        error.on_record = result.get("on_record", False)
-        raise error
+        raise kind(result["error"])
 
     async def charge(
         self,

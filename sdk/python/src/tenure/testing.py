@@ -67,7 +67,7 @@ class _Node:
         try:
             answer = {"ok": True, "value": await self.call(line["tool"], args)}
         except CallError as error:
-            answer = {"ok": False, "error": str(error), "on_record": error.on_record}
+            answer = {"ok": False, "error": str(error)}
         return {**_sent({"type": "result", **answer}), "suspended": self.result.suspended}
 
     async def call(self, tool: str, args: Json) -> Any:

@@ -1,0 +1,68 @@
+package program_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
+	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
+)
+
+// acting notes that a runner has said that its agent acted outside.
+type acting struct {
+	runnertest.Calls
+	acted bool
+}
+
+func (a *acting) Acted() { a.acted = true }
+
+// Each agent ends without an answer, as when its provider fails.
+func TestAShellCommandIsAnOutsideCall(t *testing.T) {
+	t.Parallel()
+	uses := func(name string) string {
+		return `{"type":"assistant","message":{"content":[{"type":"tool_use","id":"1","name":"` + name + `"}]}}`
+	}
+	const denied = `{"type":"result","is_error":true,"permission_denials":[{"tool_name":"Bash"}]}`
+
+	for name, c := range map[string]struct {
+		agent string
+		lines []string
+		want  bool
+	}{
+		"a command without an end": {"claude-code", []string{uses("Bash")}, true},
+		"its own server":           {"claude-code", []string{uses("mcp__bank__pay")}, true},
+		"files":                    {"claude-code", []string{uses("Read"), uses("Edit")}, false},
+		"the seat's tools":         {"claude-code", []string{uses("mcp__seat__recall")}, false},
+		"a denied command":         {"claude-code", []string{uses("Bash"), denied}, false},
+		"one of two is denied":     {"claude-code", []string{uses("Bash"), uses("Bash"), denied}, true},
+		"a command of Codex":       {"codex", []string{`{"type":"item.started","item":{"id":"1","type":"command_execution"}}`}, true},
+		"a patch of Codex":         {"codex", []string{`{"type":"item.completed","item":{"id":"1","type":"file_change"}}`}, false},
+	} {
+		agent, _ := scriptedCLI(t, program.CLIKinds[c.agent], "cat >/dev/null; cat <<'END'\n"+strings.Join(c.lines, "\n")+"\nEND")
+		calls := &acting{}
+		if _, err := agent.Run(t.Context(), runnertest.Request(), calls); err == nil || calls.acted != c.want {
+			t.Errorf("%s: it counts as an outside call: %t; the run ended with %v", name, calls.acted, err)
+		}
+	}
+}
+
+func TestACommandOfAnACPAgentIsAnOutsideCall(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		step   string
+		permit []string
+		want   bool
+	}{
+		"permitted":      {askToExecute, []string{"execute"}, true},
+		"denied":         {askToExecute, nil, false},
+		"without asking": {`update {"sessionUpdate":"tool_call","toolCallId":"1","title":"ls","kind":"execute"}`, nil, true},
+		"a read":         {`update {"sessionUpdate":"tool_call","toolCallId":"1","title":"a","kind":"read","status":"completed"}`, nil, false},
+	} {
+		agent, req := acpAgent(t, c.step, "exit")
+		agent.Permit = c.permit
+		calls := &acting{}
+		if _, err := agent.Run(t.Context(), req, calls); err == nil || calls.acted != c.want {
+			t.Errorf("%s: it counts as an outside call: %t; the run ended with %v", name, calls.acted, err)
+		}
+	}
+}

@@ -1,0 +1,146 @@
+package tool
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"sync"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// NameConfirm names the call by which code makes another call although that may be a repeat. No list of tools has it, so
+// no model is offered it.
+const NameConfirm = "confirm_call"
+
+type confirmed struct{}
+
+// Confirmed returns the context of a call that comes through NameConfirm.
+func Confirmed(ctx context.Context) context.Context { return context.WithValue(ctx, confirmed{}, true) }
+
+// Earlier is the rule for repeats, which is the same for every runner. A call that may have acted is open until it is
+// repeated exactly. The repeat gets the recorded result. If there is none, and for any other call of a tool that has an
+// open call, a person decides.
+//
+// Its methods may be called from several goroutines.
+type Earlier struct {
+	scope string // of the run that calls now
+
+	mu       sync.Mutex // guards what follows
+	left     []Past     // not yet repeated
+	replayed []Past     // their results have answered calls
+}
+
+// NewEarlier returns what answers the calls of run from these records.
+func NewEarlier(run Run, before []Past) *Earlier {
+	left := slices.Clone(before)
+	for i, p := range left {
+		if p.Same == events.DigestAll(p.Tool, rounded(p.Args)) { // an earlier build may have recorded it
+			left[i].Same = SameCall(p.Tool, p.Args)
+		}
+	}
+
+	return &Earlier{scope: run.Scope(), left: left}
+}
+
+// A Match says what becomes of a call. At most one field is set, and if none is, the call is new.
+type Match struct {
+	Value  json.RawMessage // the recorded result, with which it is answered
+	Again  *Past           // the call under whose ids it is made, so that it has no second effect
+	Denied *Past           // a person has denied it as a repeat
+	Open   []Past          // the calls that it may repeat, oldest first
+}
+
+// Match returns what would become of a call, which SameCall names.
+func (e *Earlier) Match(ctx context.Context, t Tool, same string) Match {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	m, _ := e.match(ctx, t, same)
+
+	return m
+}
+
+// Take is Match for a call that is being carried out. It closes the call that this one repeats.
+func (e *Earlier) Take(ctx context.Context, t Tool, same string) Match {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	m, i := e.match(ctx, t, same)
+	if i >= 0 {
+		e.close(t, i, m.Value != nil)
+	}
+
+	return m
+}
+
+// match also returns the index of the record that the call uses up, or -1. The caller holds mu.
+func (e *Earlier) match(ctx context.Context, t Tool, same string) (Match, int) {
+	hasIDs := func(p Past) bool { return t.Once && (p.Nth > 0 || p.Scope == e.scope) }
+	find := func(is func(Past) bool) int {
+		return slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && is(p) })
+	}
+
+	if i := find(func(p Past) bool { return hasIDs(p) || p.hasResult() }); i >= 0 {
+		p := e.left[i]
+		if hasIDs(p) {
+			return Match{Again: &p}, i
+		}
+
+		return Match{Value: noted(t, p)}, i
+	}
+	if i := find(func(p Past) bool { return p.Outcome == events.CallRefused }); i >= 0 {
+		return Match{Denied: new(e.left[i])}, -1
+	}
+	if !t.Recorded() || ctx.Value(confirmed{}) != nil { // a tool that only reads has records for its totals
+		return Match{}, find(Past.open)
+	}
+
+	return Match{Open: slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return p.Tool != t.Name || !p.open() })}, -1
+}
+
+// Made answers a call that a rule now stops, or that now needs approval, if the agent made it before. Otherwise it would be
+// made twice, or pass for not made.
+func (e *Earlier) Made(t Tool, same string) (value json.RawMessage, ok bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	i := slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && !p.Approved && p.hasResult() })
+	if i < 0 {
+		return nil, false
+	}
+
+	value = noted(t, e.left[i])
+	e.close(t, i, true)
+
+	return value, true
+}
+
+// close uses up a record. Several attempts may have made the call of a Once tool under the same ids, with one effect, so
+// their records go with it. The caller holds mu.
+func (e *Earlier) close(t Tool, i int, replayed bool) {
+	p := e.left[i]
+	e.left = slices.Delete(e.left, i, i+1)
+	if replayed {
+		e.replayed = append(e.replayed, p)
+	}
+	if t.Once {
+		e.left = slices.DeleteFunc(e.left, func(q Past) bool {
+			samePlace := q.Same == p.Same && q.Scope == p.Scope && q.Nth == p.Nth
+			return samePlace && (p.Nth > 0 || slices.Equal(q.Value, p.Value))
+		})
+	}
+}
+
+// Unheard opens a call of this run whose result did not arrive: the agent may well try it again.
+func (e *Earlier) Unheard(p Past) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.left = append(e.left, p)
+}
+
+// Left returns the calls that are still open or denied, and those whose results have answered calls.
+func (e *Earlier) Left() (left, replayed []Past) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	left = slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return !p.open() && p.Outcome != events.CallRefused })
+
+	return left, slices.Clone(e.replayed)
+}
