@@ -36,8 +36,8 @@ func noteOpenWork(w io.Writer, f *backup.File, open []backup.OpenWork) {
 	case f.Header.Backup.Level < level.Three:
 		fmt.Fprintln(w, "note: a fleet at this backup's feature level cannot be told of the archive's calls")
 	case len(q.Calls) > 0:
-		fmt.Fprintln(w, "note: the archive's calls count as earlier attempts of their work: an agent's repeat is refused until it asks again, "+
-			"and whoever is asked to approve one is warned; nodes of an earlier release do not know them")
+		fmt.Fprintln(w, "note: the archive's calls count as earlier attempts of their work: an agent's repeat waits for a person, "+
+			"who is warned; nodes of an earlier release do not know them")
 		if q.Untied > 0 {
 			fmt.Fprintf(w, "warning: an earlier release wrote the backup or the archive, so the work of %s is not known; each counts for all open work "+
 				"of its seat, and mail that is delivered again may repeat it\n", display.Count(q.Untied, "call"))

@@ -52,7 +52,7 @@ usual. If that is the backup's time, everything runs.
 
 The command lists the open mail and jobs. With --archive and --key they go on, and it also
 lists the calls since the backup. Those count as earlier attempts of their work, so an agent's
-repeat is refused, and whoever is asked to approve one is warned. Customers who were erased
+repeat waits for a person, who is warned of the earlier call. Customers who were erased
 since are erased again when the nodes start. A bucket is reached as s3 in the node file says,
 or the --s3 flags.`,
 		Example: `  tenure backup restore --config node.yaml --file fleet.backup --reason 'the disks are lost'
