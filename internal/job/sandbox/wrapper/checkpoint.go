@@ -151,6 +151,7 @@ func (c *collector) describe() manifest {
 	c.findUnfinished(x, files)
 	if len(m.Conflicted) > 0 {
 		c.findMarkers(c.git, files, m.Conflicted)
+		c.newlyMarked = nil // the work is worth saving, and the check before its push finds them again
 	}
 
 	c.awaitGit()

@@ -92,7 +92,7 @@ func TestRestoredWorkIsPushed(t *testing.T) {
 			r.sh("work", c.command)
 			r.save(s)
 
-			if c.refusal != "" && !strings.Contains(c.refusal, "LFS") {
+			if c.refusal != "" && !strings.Contains(c.refusal, "LFS") && !strings.Contains(c.refusal, "adds conflict markers") {
 				if r.checkpoint() != nil || !strings.Contains(s.Skipped, "conflict or a rebase") {
 					t.Errorf("unfinished work: got %+v", s.Saving)
 				}

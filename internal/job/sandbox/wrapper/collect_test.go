@@ -20,6 +20,8 @@ const (
 	diverge = `echo 2 >a; commit; (cd ../forge; echo 3 >a` + theirs
 	pull    = `(cd ../forge; echo 2 >a; commit; git update-ref refs/pull/5/head HEAD; git reset -q --hard HEAD~); `
 	merge   = "git merge -q origin/main || true; "
+	// example appends conflict markers to the file that follows it.
+	example = `printf '<<<<<<< a\n=======\n>>>>>>> b\n' >>`
 )
 
 // endings are the ways in which a command can leave its checkout, and what is pushed then.
@@ -61,7 +63,7 @@ var endings = map[string]struct {
 	"merge, staged":            {command: diverge + merge + `git add a`, refusal: "conflict in `a`"},
 	"merge, committed":         {command: diverge + merge + `git commit -qam done`, refusal: "conflict in `a`"},
 	"merge, forgotten":         {command: diverge + merge + `git commit -qam done; git checkout -q main; git checkout -q -`, refusal: "conflict in `a`"},
-	"merge, half resolved":     {command: diverge + merge + `sed -i '/^[<>]/d' a`, changes: "M:a", notes: []string{"conflict markers: `a`."}},
+	"merge, half resolved":     {command: diverge + merge + `sed -i '/^[<>]/d' a`, refusal: "adds conflict markers to `a`"},
 	"heading":                  {command: `printf 'License\n=======\n' >a`, changes: "M:a"},
 	"merge, no diff":           {command: `echo 'a -diff' >.gitattributes; ` + diverge + merge, refusal: "conflict in `a`"},
 	"merge, driver":            {command: `echo 'a merge=x' >.gitattributes; git config merge.x.driver false; ` + diverge + merge, refusal: "conflict in `a`"},
@@ -79,7 +81,14 @@ var endings = map[string]struct {
 	"never merged":             {command: `echo 'a -merge' >.gitattributes; ` + diverge + merge, refusal: "conflict in `a`"},
 	"deleted":                  {command: `rm a; commit; (cd ../forge; echo 3 >a` + theirs + merge, refusal: "conflict in `a`"},
 	"deleted, resolved":        {command: `rm a; commit; (cd ../forge; echo 3 >a` + theirs + merge + `rm a`, changes: "D:a"},
-	"example":                  {command: `printf '<<<<<<< a\n=======\n>>>>>>> b\n' >howto`, changes: "A:howto", notes: []string{"conflict markers: `howto`."}},
+	"example":                  {command: `printf '<<<<<<< a\n=======\n>>>>>>> b\n' >howto`, refusal: "adds conflict markers to `howto`"},
+	"markers, in an old file":  {command: example + `a`, refusal: "adds conflict markers to `a`"},
+	"markers, committed":       {command: example + `howto; commit`, refusal: "adds conflict markers to `howto`"},
+	"markers, taken back":      {command: example + `howto; commit; echo 1 >howto`, changes: "A:howto", notes: []string{"left out of its own commits: `howto`."}},
+	"markers, beside others":   {forge: example + `howto; commit`, command: example + `howto`, changes: "M:howto", notes: []string{"have more now: `howto`."}},
+	"markers, moved":           {forge: example + `howto; commit`, command: `mv howto manual`, changes: "D:howto A:manual"},
+	"markers, from the forge":  {command: `touch f; commit; (cd ../forge; ` + example + `howto; git add howto` + theirs + merge, changes: "A:f A:howto"},
+	"a heading":                {command: `printf 'Heading\n=======\n' >howto`, changes: "A:howto"},
 	"old example": {
 		forge:   `printf '1\n\n\n\n<<<<<<< a\n>>>>>>> b\n' | tee a >old; commit`,
 		command: `sed -i 1s/1/2/ a; commit; (cd ../forge; sed -i 1s/1/3/ a` + theirs + merge + `sed 1s/1/4/ old >a`, changes: "M:a",

@@ -71,29 +71,42 @@ func (c *collector) conflicted(x index, parents []string) []string {
 }
 
 // findMarkers notes the files that have gained conflict markers. In a file that was in conflict they are an unresolved one, even
-// after `git add`. In any other they may be an example. g has the files in its index.
+// after `git add`. Any other may gain them only if it had some, as a test's example has. g has the files in its index.
 func (c *collector) findMarkers(g git, files tree, conflicted []string) {
-	for _, path := range g.list("diff-index", "--cached", "-z", "--name-only", "--text", "-G"+marker+"|"+separator, c.plan.Start, "--") {
+	changed := g.list("diff-index", "--cached", "-z", "--name-only", "--text", "--find-renames", "-G"+marker+"|"+separator, c.plan.Start, "--")
+	for _, path := range changed {
 		wasConflict := slices.Contains(conflicted, path)
-		marked := c.gains(markers, path, files[path])
-		switch {
-		case marked && wasConflict:
+		gained, had := c.gains(markers, path, files[path])
+		if gained && wasConflict {
 			c.conflicts = append(c.conflicts, path)
-		case marked, wasConflict && c.gains(separators, path, files[path]):
+			continue
+		}
+		if wasConflict {
+			gained, had = c.gains(separators, path, files[path])
+		}
+
+		switch {
+		case gained && had:
 			c.marked = append(c.marked, path)
+		case gained:
+			c.newlyMarked = append(c.newlyMarked, path)
 		}
 	}
 }
 
-// gains reports whether a file has more such lines than it has in each base.
-func (c *collector) gains(lines *lazy.Pattern, path string, now entry) bool {
+// gains reports whether a file has more such lines than it has in each base, and whether it has any in one of them.
+func (c *collector) gains(lines *lazy.Pattern, path string, now entry) (gained, had bool) {
 	count := func(e entry) int {
 		if !e.isFile() {
 			return 0
 		}
 		return len(lines.FindAllStringIndex(c.run("cat-file", "blob", e.id), -1))
 	}
-	n := count(now)
 
-	return n > 0 && !slices.ContainsFunc(c.bases, func(t tree) bool { return count(t[path]) >= n })
+	most := 0
+	for _, base := range c.bases {
+		most = max(most, count(base[path]))
+	}
+
+	return count(now) > most, most > 0
 }

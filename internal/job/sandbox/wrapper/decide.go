@@ -43,6 +43,7 @@ type findings struct {
 	// Reasons to push nothing.
 	unfinished              string // an operation of git
 	conflicts, lfs          []string
+	newlyMarked             []string // with conflict markers, of which they had none
 	secret                  bool
 	largest                 string // the largest new file
 	largestSize, bundleSize int
@@ -90,6 +91,8 @@ func (f findings) refusal() string {
 	case len(f.conflicts) > 0:
 		return fmt.Sprintf("the command left a conflict in %s unresolved. Write a comment to say how to resolve it. "+
 			"A binary or deleted file that is to stay as it is needs `git add`", names(f.conflicts, maxRefused))
+	case len(f.newlyMarked) > 0:
+		return fmt.Sprintf("the work adds conflict markers to %s. A person has to add a file that needs them", names(f.newlyMarked, maxRefused))
 	case len(f.lfs) > 0:
 		return fmt.Sprintf("the work changes %s in Git LFS, which is not supported. A person has to make that change", names(f.lfs, maxRefused))
 	case f.secret:
@@ -123,7 +126,7 @@ func (f findings) notes() (notes []string) {
 		about string
 		paths []string
 	}{
-		{"These files have new lines that look like conflict markers", f.marked},
+		{"These files had lines that look like conflict markers, and have more now", f.marked},
 		{"Tenure committed what the command had left out of its own commits", f.added},
 		{"The command committed these changes, which `sandbox.setup` had made", f.prepared},
 		{"These folders had a `.git` of their own, and were taken as plain files without their history", f.repositories},
