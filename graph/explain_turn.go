@@ -45,6 +45,7 @@ func (q queryResolver) ExplainTurn(ctx context.Context, handle, eventID string) 
 		return nil, err
 	}
 	g.uses(ctx)
+	g.unsettled(ctx)
 
 	return new(explain.Explain(g.facts)), nil
 }
@@ -62,6 +63,23 @@ func (g *gathering) uses(ctx context.Context) {
 	g.facts.Jobs = map[string]explain.JobUse{}
 	for ref, use := range g.deps.jobUses(ctx, refs) {
 		g.facts.Jobs[ref.ID] = explain.JobUse(use)
+	}
+}
+
+// unsettled reads what the attempts without final figures have charged. If that fails, their steps make the cost a lower bound.
+func (g *gathering) unsettled(ctx context.Context) {
+	var work []budget.WorkRef
+	for _, t := range g.facts.Turns {
+		for _, key := range t.WorkKeys() {
+			work = append(work, budget.WorkRef{Seat: t.Handle, WorkKey: key})
+		}
+	}
+	if g.deps.Usage == nil {
+		return
+	}
+
+	if statements, err := g.deps.Usage.Statements(ctx, budget.Query{Work: work}); err == nil {
+		g.facts.Unsettled = statements[0].Unsettled
 	}
 }
 

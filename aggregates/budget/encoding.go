@@ -7,11 +7,11 @@ import (
 )
 
 // encodingVersion must rise with every change to the ledger's fields, or to what Apply makes of a record.
-const encodingVersion = 4
+const encodingVersion = 5
 
 // state lists all that a ledger has learned from records.
 func (l *Ledger) state() []any {
-	return []any{&l.today, &l.days, &l.attempts, &l.sessions, &l.chains, &l.parties, &l.reflections, &l.jobs}
+	return []any{&l.today, &l.days, &l.attempts, &l.sessions, &l.chains, &l.parties, &l.reflections, &l.jobs, &l.unsettled}
 }
 
 // Encode returns the ledger's state, for Decode.

@@ -30,6 +30,7 @@ type Ledger struct {
 
 	reflections map[date]map[string]Reflection // a part of days
 	jobs        map[JobRef]jobCharges          // likewise
+	unsettled   map[WorkRef]unsettled          // likewise
 }
 
 type attemptKey struct{ Seat, ID string }
@@ -54,7 +55,7 @@ func NewLedger(zone *time.Location) *Ledger {
 	return &Ledger{
 		zone: zone, days: map[date]map[string]events.Usage{}, attempts: map[attemptKey]attempt{},
 		sessions: map[string][]session{}, chains: map[string]*chain{}, parties: map[date]map[partyKey]events.Usage{},
-		reflections: map[date]map[string]Reflection{}, jobs: map[JobRef]jobCharges{},
+		reflections: map[date]map[string]Reflection{}, jobs: map[JobRef]jobCharges{}, unsettled: map[WorkRef]unsettled{},
 	}
 }
 
@@ -68,6 +69,7 @@ func (l *Ledger) Apply(e events.Event, at time.Time) {
 		maps.DeleteFunc(l.attempts, func(k attemptKey, a attempt) bool { return a.Shares[len(a.Shares)-1].Day < day-k.days() })
 		maps.DeleteFunc(l.chains, func(_ string, c *chain) bool { return c.Day < day-chainDays })
 		maps.DeleteFunc(l.jobs, func(_ JobRef, j jobCharges) bool { return j.Day < day-CountDays })
+		maps.DeleteFunc(l.unsettled, func(_ WorkRef, u unsettled) bool { return u.Day < day-CountDays })
 	}
 	switch e := e.(type) {
 	case events.UsageCharged, events.ChargesGrouped:
@@ -110,6 +112,7 @@ func (l *Ledger) charge(e events.UsageCharged) {
 		a.Shares[i].Used, rest = used, excess(rest, used)
 	}
 	l.attempts[key] = attempt{e.Number, a.Shares}
+	l.chargeRun(e)
 	if e.Session != "" {
 		others := slices.DeleteFunc(l.sessions[e.Handle], func(s session) bool { return s.ID == e.Session })
 		l.sessions[e.Handle] = slices.Insert(others[:min(len(others), maxSessions-1)], 0, session{e.Session, e.SessionTotal})

@@ -18,6 +18,8 @@ type Query struct {
 	Series int
 	// Jobs, if not empty, asks instead for one statement for each of them, which has only Job.
 	Jobs []JobRef
+	// Work, if not empty, asks instead for one statement about all of it, which has only Unsettled.
+	Work []WorkRef
 }
 
 // Statement is what a seat or the company used in one window.
@@ -28,6 +30,7 @@ type Statement struct {
 	Reflection  Reflection // a part of Used
 	Gauges      []Gauge    // its own caps for that window
 	Job         JobUse
+	Unsettled   map[string]events.Usage // the charges of the attempts without final figures, by run
 }
 
 // Overview is the state of the company's budgets.
@@ -49,6 +52,14 @@ func (l *Ledger) Answer(q Query, caps map[string][]Cap, now time.Time) ([]Statem
 			all[i].Job = l.Job(ref)
 		}
 		return all, nil
+	}
+
+	if len(q.Work) > 0 {
+		runs := map[string]events.Usage{}
+		for _, ref := range q.Work {
+			maps.Copy(runs, l.unsettled[ref].Runs)
+		}
+		return []Statement{{Unsettled: runs}}, nil
 	}
 
 	at := now

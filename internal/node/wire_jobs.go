@@ -53,6 +53,7 @@ func (n *Node) wireJobs(
 			}
 			charge(ctx, t.Lease.ID, launch(j), j.Baggage.Party, usage)
 		},
+		Broke: func(ctx context.Context, j job.Record) { meter.LaunchBroke(ctx, j.Handle, launch(j), j.Baggage.Party) },
 	}
 
 	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: lostcalls.KeyName, Gate: n.gate.Pass}}

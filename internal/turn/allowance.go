@@ -17,6 +17,7 @@ func workOf(t *Turn) meter.Work {
 		Party:   allowance.Parse(t.Baggage.Party),
 		Begun:   t.Baggage.Hops > 0 || t.Resume != nil || t.Events[0].Type == events.JobFinished || len(t.Before) > 0,
 		Resumed: t.Resume != nil,
+		Run:     t.Run,
 	}
 }
 

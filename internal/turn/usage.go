@@ -40,10 +40,15 @@ func (w *Worker) Meter(m *meter.Meter) {
 			return runner.Reply{}, waitForRoom(err, false, false)
 		}
 		reply, err := next(attempt.Into(ctx))
+		noRoom, stopped := errors.AsType[*meter.NoRoomError](err)
+		finished := err == nil && t.Asked == "" && !suspends(reply)
+		if !finished && !stopped && !errors.Is(err, runner.ErrNotStarted) { // only a charge tells a program to stop
+			defer attempt.Broke(err == nil) // after Finished, or a seat whose turns all suspend would never learn their cost
+		}
+
 		if errors.Is(err, runner.ErrFenced) || errors.Is(err, subprocess.ErrAlive) {
 			return reply, err
 		}
-		noRoom, stopped := errors.AsType[*meter.NoRoomError](err)
 		if err == nil {
 			attempt.Finished()
 		} else if stopped && noRoom.Exhausted && noRoom.Allowance == nil {

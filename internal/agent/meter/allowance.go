@@ -17,8 +17,9 @@ const bytesPerToken = 4
 // Work says whom an attempt is for.
 type Work struct {
 	Party   allowance.Party
-	Begun   bool // it continues work that was admitted before
-	Resumed bool // it does so after a job or a question
+	Begun   bool   // it continues work that was admitted before
+	Resumed bool   // it does so after a job or a question
+	Run     string // names the attempt in the turn's record; "" for none
 }
 
 // pending is what an attempt for a party is about to spend. It counts against the allowance until the ledger has it,

@@ -35,6 +35,8 @@ type Attempt struct {
 	final    bool          // the figures so far are not provisional
 	answered bool          // a request to a model may have been billed
 	gap      bool          // the usage of some step is unknown
+	trusted  bool          // a program is at work, which may have spent more than it has charged
+	charged  bool          // it has called Charge
 	baseline *events.Usage // of the agent's session, before this attempt
 }
 
@@ -80,6 +82,11 @@ func (m *Meter) StartFor(ctx context.Context, seat, workKey string, w Work) (*At
 	a := m.newAttempt(seat, "")
 	a.record.WorkKey, a.turns, a.admitted, a.isTurn = workKey, 1, true, true
 	a.work, a.record.Party = w, w.Party.String()
+	if w.Run != "" {
+		a.id = budget.RunPrefix + w.Run
+		a.record.Attempt = a.id
+	}
+
 	if err := a.reserve(w, events.Usage{Turns: 1}, anyCap); err != nil {
 		return nil, err
 	}
@@ -87,7 +94,15 @@ func (m *Meter) StartFor(ctx context.Context, seat, workKey string, w Work) (*At
 		return a, nil // its first step or charge records it
 	}
 	c, _ := m.company()
-	count := func() { a.change(func() { a.open = usesModel(c, seat) }) }
+	role, _ := c.Role(seat)
+	kind := role.Runner.Traits()
+	count := func() {
+		a.change(func() {
+			a.open = kind.Model
+			a.trusted = kind.Tools && !kind.Model && m.capped(seat, stepCap)
+		})
+	}
+
 	var err error
 	if m.capped(seat, turnCap) {
 		err = a.claimTurn(ctx, count)
@@ -98,7 +113,7 @@ func (m *Meter) StartFor(ctx context.Context, seat, workKey string, w Work) (*At
 		}
 	}
 	if err != nil {
-		a.change(func() { a.turns, a.open = 0, false })
+		a.Unserved()
 		a.leave()
 		a.release()
 		return nil, err
@@ -122,7 +137,7 @@ func (a *Attempt) change(f func()) {
 	before := a.record
 	f()
 	a.record.Total = a.tally.Total()
-	if a.record.Total.Turns = a.turns; a.open || a.gap {
+	if a.record.Total.Turns = a.turns; a.open || a.gap || a.trusted {
 		a.record.Total.Unreported = 1 // which stands if the node dies
 	}
 	if a.record.Total == before.Total && a.record.SessionTotal == before.SessionTotal {
@@ -246,7 +261,7 @@ func (a *Attempt) AnsweredAt(u *llm.TokenUsage, price *budget.Price) (microUSD i
 func (a *Attempt) Unserved() {
 	a.change(func() {
 		if !a.answered {
-			a.turns, a.open = 0, false
+			a.turns, a.open, a.trusted = 0, false, false
 		}
 	})
 }
@@ -287,9 +302,23 @@ func (a *Attempt) Totals(session string, r budget.Report, worked bool) {
 // Charge counts what a program says that it spent, and returns a *NoRoomError if it may not go on. After any other
 // error nothing was counted. The figures are priced as one request.
 func (a *Attempt) Charge(ctx context.Context, r budget.Report) error {
-	a.change(func() { a.tally.AddRequest(r) })
+	a.change(func() {
+		a.tally.AddRequest(r)
+		a.trusted = true
+		a.charged = true
+	})
 	a.endStep(false)
+
 	return throughElection(ctx, a.Check)
+}
+
+// Broke notes that a program has ended before its work was done, and so perhaps before a Charge. Frameworks charge only at the end
+// of a run. A program that has suspended after a Charge is not such a one, so its figures stand.
+func (a *Attempt) Broke(suspended bool) {
+	a.change(func() {
+		stands := suspended && a.charged
+		a.gap = a.gap || (a.trusted && !stands)
+	})
 }
 
 // endTimeout keeps a silent broker from delaying a seat's release. The outbox goes on trying.
@@ -305,7 +334,11 @@ func (a *Attempt) End(ctx context.Context) events.Usage {
 	if a.leave(); a.last().Number == 0 {
 		return events.Usage{}
 	}
-	a.change(func() { a.open = a.open && !a.final })
+	a.change(func() {
+		a.open = a.open && !a.final
+		a.trusted = false
+	})
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
 	defer cancel()
 	_ = a.settle(ctx) // for the seat's next holder; this node's next check waits anyway

@@ -100,6 +100,13 @@ func (m *Meter) LaunchCounted(ctx context.Context, seat, id, party string, usage
 	a.End(ctx)
 }
 
+// LaunchBroke counts a launch without a model proxy as unreported, if a cap of tokens or dollars covers its seat.
+func (m *Meter) LaunchBroke(ctx context.Context, seat, id, party string) {
+	if m.capped(seat, stepCap) {
+		m.LaunchCounted(ctx, seat, id, party, nil)
+	}
+}
+
 // LaunchPolled charges the count of a launch that may still run. It does not wait for the broker, and never fails.
 func (m *Meter) LaunchPolled(_ context.Context, seat, id, party string, count budget.Count) error {
 	number, total := count.Running()

@@ -262,7 +262,10 @@ func (l *Launcher) exited(ctx context.Context, j job.Record, status sandbox.Stat
 		exit.Outcome, exit.Why = events.JobFailed, cmp.Or(status.Why, fmt.Sprintf("the command exited with code %d", status.ExitCode))
 		if status.Unpushed {
 			exit.Code = new(0)
-		} else if status.Exhausted {
+		} else if status.Usage == nil {
+			l.usageUnknown(ctx, l.tenure, j)
+		}
+		if status.Exhausted && !status.Unpushed {
 			exit.Why += ", after a spending limit was reached"
 			if l.waitsAtCap(ctx, j) {
 				exit.Outcome = events.JobLost // which queues it

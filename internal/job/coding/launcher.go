@@ -57,6 +57,8 @@ type Deps struct {
 	Counted sandbox.Charge
 	// Exited, if not nil, is called at least once with the usage that a launch reports.
 	Exited func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage)
+	// Broke, if not nil, is called for a launch without a model proxy that has ended early, and is not known to have reported.
+	Broke func(ctx context.Context, j job.Record)
 }
 
 func (d *Deps) reader() jobstore.Reader { return jobstore.Reader{Store: d.Store} }

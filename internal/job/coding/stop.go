@@ -42,16 +42,18 @@ func (d *Deps) chargeCancelled(ctx context.Context, t commands.Tenure, j job.Rec
 
 	ctx, cancel := context.WithTimeout(ctx, lastPollTimeout)
 	defer cancel()
-	if status, err := d.Sandboxes.Poll(ctx, Ref(j, l).Ending(), lastPollTimeout); err == nil {
+	if status, err := d.Sandboxes.Poll(ctx, Ref(j, l).Ending(), lastPollTimeout); err == nil && status.Usage != nil {
 		d.Exited(ctx, t, j, status.Usage)
 	} else {
 		d.usageUnknown(ctx, t, j)
 	}
 }
 
-// usageUnknown counts a launch as unreported if it has a model proxy, whose last figures could not be read.
+// usageUnknown counts a launch as unreported, because it has ended early and its last figures could not be read.
 func (d *Deps) usageUnknown(ctx context.Context, t commands.Tenure, j job.Record) {
 	if d.Exited != nil && j.Spec.Model != nil {
 		d.Exited(ctx, t, j, nil)
+	} else if d.Broke != nil {
+		d.Broke(ctx, j)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/mail/outcome"
+	"github.com/seat-tenure/tenure/internal/mail/steps"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -168,32 +170,59 @@ func costOf(f WorkFacts) ExplainedCost {
 		cost.Tokens, cost.UnpricedTokens, microUSD = cost.Tokens+u.Tokens(), cost.UnpricedTokens+u.Unpriced, microUSD+u.MicroUSD
 		cost.Complete = cost.Complete && u.Unreported == 0
 	}
+
+	unsettled := maps.Clone(f.Unsettled) // those that no other record has yet stood for
 	for _, t := range f.Turns {
 		ended := 0
+		last, lastIsLost := t.lostEnd()
 		for _, a := range t.Attempts {
-			if end, over := a.End(); over {
+			end, over := a.End()
+			_, charged := f.Unsettled[a.Run]
+			switch {
+			case over:
 				add(end.Usage)
+				delete(unsettled, a.Run)
 				ended++
-				continue
-			}
-			for _, s := range a.Steps {
-				add(s.Usage)
+			case charged, lastIsLost && a.Began.Equal(last.Began): // counted below
+			default:
+				for _, s := range a.Steps {
+					add(s.Usage)
+				}
 			}
 		}
-		// The completion has the last attempt's usage, unless a job wrote it.
-		if c := t.Completion; c != nil && c.Detail != nil && !c.Detail.Began.IsZero() && len(t.Attempts) == 0 {
-			add(c.Detail.Usage)
+		if lastIsLost {
 			ended++
+			if !slices.Contains(slices.Collect(maps.Values(unsettled)), last.Usage) {
+				add(last.Usage)
+			}
 		}
+
 		all := t.neverRan() || ended >= max(1, len(t.Attempts), t.attempted())
 		cost.Complete = cost.Complete && all && !f.sandboxUncounted(t)
 	}
 
+	for _, used := range unsettled {
+		add(used)
+	}
 	for _, use := range f.Jobs {
 		add(use.Used)
 	}
 	cost.USD = float64(microUSD) / 1e6
 	return cost
+}
+
+// lostEnd returns what the completion says of the last attempt, and whether the steps lack the end of that. A completion that
+// a job has written says nothing.
+func (t TurnFacts) lostEnd() (_ *events.TurnDetail, lost bool) {
+	c := t.Completion
+	if c == nil || c.Detail == nil || c.Detail.Began.IsZero() {
+		return nil, false
+	}
+
+	return c.Detail, !slices.ContainsFunc(t.Attempts, func(a steps.Attempt) bool {
+		_, over := a.End()
+		return over && a.Began.Equal(c.Detail.Began)
+	})
 }
 
 // sandboxUncounted reports whether the turn's job has a sandbox that may have used more than is known.

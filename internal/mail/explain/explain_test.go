@@ -122,6 +122,29 @@ func TestExplain(t *testing.T) {
 			},
 			`calls:\[{tool:mail,[^}]*outcome:made[^}]*},{tool:mail,[^}]*outcome:unknown[^}]*}\] … calls:\[{tool:refund[^}]*}}\] … tokens:300 … complete:false … its node died`, "",
 		},
+		"a killed program has charged more than its steps show": {
+			func(f *explain.WorkFacts) {
+				died := attempt(1, `{}`, events.TurnStep{Kind: events.StepAnswer, Usage: used})
+				died.Run = "died"
+				f.Turns[1].Attempts = append([]steps.Attempt{died}, f.Turns[1].Attempts...)
+				f.Unsettled = map[string]events.Usage{"died": {Input: 1000, Unreported: 1}, "left no step": {Input: 30, Unreported: 1}}
+			},
+			`tokens:1230 … complete:false`, "",
+		},
+		"an attempt without final figures counts once": {
+			func(f *explain.WorkFacts) {
+				open := events.Usage{Input: 1000, Unreported: 1}
+				f.Turns[0].Attempts[0].Run = "first"
+				f.Turns[0].Attempts[0].Steps[5].Usage = open
+				f.Turns[1].Attempts = nil
+				f.Turns[1].Completion.Detail.Usage = open
+				f.Unsettled = map[string]events.Usage{"first": open, "second": open}
+			},
+			`tokens:2000 … complete:false`, "",
+		},
+		"a node died between the completion and the last step": {
+			func(f *explain.WorkFacts) { f.Turns[1].Attempts[0].Steps = f.Turns[1].Attempts[0].Steps[:3] }, `tokens:200 … its node died`, "",
+		},
 		"a node died in the approved call": {
 			func(f *explain.WorkFacts) {
 				f.Turns[0].Job.Outcome, f.Turns[0].Job.Spent = "", true

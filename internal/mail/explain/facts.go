@@ -24,6 +24,8 @@ type WorkFacts struct {
 	Tenures map[string][]projections.Tenure // the newest of each seat in NeedTenures
 	Post    events.Event                    // the newest step of the post of Last's reply; nil for none
 	Jobs    map[string]JobUse               // what the turns' jobs have used, by their ids
+	// Unsettled has, by run, what the turns' attempts without final figures have charged. Their steps may have less, or be lost.
+	Unsettled map[string]events.Usage
 }
 
 // JobUse is a budget.JobUse.
@@ -72,6 +74,19 @@ func (t TurnFacts) Mail() []string {
 		return t.Attempts[len(t.Attempts)-1].EventIDs
 	}
 	return []string{t.ID}
+}
+
+// WorkKeys lists the keys under which attempts at the turn may have been charged. Its batch may have changed between them.
+func (t TurnFacts) WorkKeys() []string {
+	keys := []string{events.DigestAll(t.ID)}
+	for _, a := range t.Attempts {
+		keys = append(keys, a.WorkKey)
+	}
+	if t.Completion != nil {
+		keys = append(keys, t.Completion.WorkKey)
+	}
+
+	return keys
 }
 
 // Chain returns the chain that the turn continues, "" if that is not on record, and whether its mail is known to have
