@@ -103,7 +103,7 @@ func (r Room) free(g Gauge, needs func(Load) int64) int64 {
 	}
 	part := left
 	if g.Unit != Turns { // the order of the stream keeps those exact
-		part /= int64(max(r.Rivals, 1))
+		part = max(part/int64(max(r.Rivals, 1)), min(part, 1)) // or a small rest would go to nobody
 	}
 	for _, l := range r.Others {
 		left -= needs(l)
@@ -168,4 +168,22 @@ func (r Room) Dollars(holds int64) (share int64, whole bool) {
 		}
 	}
 	return share, share == least
+}
+
+// Launch returns what a launch may spend next: an equal part of what the caps have left, as far as no other launch holds that. full
+// means that a cap has nothing left.
+func (r Room) Launch() (more Cost, full bool) {
+	more = Whole.Upto
+	for _, g := range r.Gauges {
+		if g.Unit == Turns {
+			continue
+		}
+
+		equal := max(1, r.free(g, func(Load) int64 { return 0 })/int64(r.Concurrency))
+		unheld := max(0, r.free(g, func(l Load) int64 { return l.Held[g.Unit] }))
+		more[g.Unit] = min(more[g.Unit], equal, unheld)
+		full = full || g.Exhausted()
+	}
+
+	return more, full
 }

@@ -45,6 +45,7 @@ func (n *Node) wireJobs(
 		Room: func(ctx context.Context, j job.Record) (budget.Headroom, error) {
 			return meter.Headroom(ctx, j.Handle, j.Baggage.Party)
 		},
+		Parts:   meter,
 		Counted: chargeLaunch(jobstore.Reader{Store: n.Store}, meter.LaunchPolled),
 		Exited: func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage) {
 			charge := meter.LaunchUsed

@@ -13,7 +13,7 @@ import (
 )
 
 // Headroom returns what the seat's caps, the company's and the party's allowance leave for a launch. It reserves
-// nothing. It returns an error if the room is unknown.
+// nothing; LaunchPart does. It returns an error if the room is unknown.
 func (m *Meter) Headroom(ctx context.Context, seat, party string) (budget.Headroom, error) {
 	c, _ := m.company()
 	role, found := c.Role(seat)
@@ -26,6 +26,8 @@ func (m *Meter) Headroom(ctx context.Context, seat, party string) (budget.Headro
 	if !m.capped(seat, stepCap) && !m.capped(work.Party.Seat, stepCap) {
 		return room, nil
 	}
+
+	room.Divided = m.capped(seat, stepCap)
 
 	var refused *allowance.Refusal
 	read := func(l *budget.Ledger, c company.Company, now time.Time) {

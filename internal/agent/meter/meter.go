@@ -49,18 +49,19 @@ type Meter struct {
 	leading chan struct{} // has a value while a round is under way
 	spare   spare
 
-	mu      sync.Mutex // guards what follows
-	view    view
-	changed chan struct{} // closed and replaced when the view changes
-	restart func()        // interrupts the follower
-	clock   brokerClock
-	alarms  map[alarm]time.Time // what was logged, and until when it need not be repeated
-	local   *budget.Ledger      // this node's own chain mail, for when USAGE is unavailable
-	next    *round              // that has not begun; nil if nobody waits for one
-	claims  map[string]claim    // by attempt
-	pending map[string]pending  // by attempt
-	loads   map[string]*load    // by seat
-	charged []*hold             // of steps that have ended, in that order
+	mu       sync.Mutex // guards what follows
+	view     view
+	changed  chan struct{} // closed and replaced when the view changes
+	restart  func()        // interrupts the follower
+	clock    brokerClock
+	alarms   map[alarm]time.Time   // what was logged, and until when it need not be repeated
+	local    *budget.Ledger        // this node's own chain mail, for when USAGE is unavailable
+	next     *round                // that has not begun; nil if nobody waits for one
+	claims   map[string]claim      // by attempt
+	pending  map[string]pending    // by attempt
+	loads    map[string]*load      // by seat
+	launches map[string]launchHold // by the launch's name
+	charged  []*hold               // of steps that have ended, in that order
 }
 
 // view is this node's fold of USAGE.
@@ -86,7 +87,7 @@ func New(store broker.Store, shell *commands.Shell, current func() (company.Comp
 		outbox:  outbox{shell: shell, log: log, wake: make(chan struct{}, 1), progress: make(chan struct{})},
 		changed: make(chan struct{}), restart: func() {}, alarms: map[alarm]time.Time{}, local: budget.NewLedger(time.UTC),
 		leading: make(chan struct{}, 1), claims: map[string]claim{}, loads: map[string]*load{}, pending: map[string]pending{},
-		spare: spare{admitting: make(chan struct{}, 1)},
+		spare: spare{admitting: make(chan struct{}, 1)}, launches: map[string]launchHold{},
 	}
 }
 

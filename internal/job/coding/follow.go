@@ -69,6 +69,7 @@ func (l *Launcher) Follow(key string) {
 
 		followers.Go(func() { l.copySteps(ctx, j) })
 		followers.Go(func() { l.copyCheckpoints(ctx, j) })
+		followers.Go(func() { l.giveParts(ctx, j) })
 		followers.Go(func() { l.watchHost(ctx, j) })
 		select {
 		case <-next.over:

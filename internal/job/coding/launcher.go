@@ -53,6 +53,8 @@ type Deps struct {
 	Launched func(ctx context.Context, t commands.Tenure, j job.Record)
 	// Room returns what the launch of j may use through its model proxy. Only sandboxes with a model provider need it.
 	Room func(ctx context.Context, j job.Record) (budget.Headroom, error)
+	// Parts divides the room among the running launches. It is nil if no Room is Divided.
+	Parts Parts
 	// Counted, if not nil, is that of WaiterDeps.
 	Counted sandbox.Charge
 	// Exited, if not nil, is called at least once with the usage that a launch reports.

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
 	"github.com/seat-tenure/tenure/internal/agent/runner/session"
 	"github.com/seat-tenure/tenure/internal/lib/durable"
@@ -71,6 +72,7 @@ type keeperRequest struct {
 	TTL  time.Duration `json:"ttl,omitempty"`
 	Stop bool          `json:"stop,omitempty"`
 	Seal bool          `json:"seal,omitempty"` // the model proxy
+	Part *budget.Part  `json:"part,omitempty"` // for the model proxy
 	// Wait asks for no status: the connection closes once the final one is stored.
 	Wait bool `json:"wait,omitempty"`
 	// Sent is when the node asked. A request waits in the socket of a frozen keeper, and a retry may replace the launch meanwhile.
@@ -262,6 +264,9 @@ func (k *keeper) handle(conn net.Conn) {
 
 	if req.Seal && k.model != nil {
 		k.model.Seal()
+	}
+	if req.Part != nil && k.model != nil {
+		k.model.Allow(*req.Part)
 	}
 	if req.Stop {
 		k.end(errors.New("the sandbox was stopped"))

@@ -141,7 +141,7 @@ func (l *Local) Poll(ctx context.Context, ref Ref, ttl time.Duration) (Status, e
 	case latest.Launch != ref.Launch:
 		return Status{State: Missing, Why: "the sandbox's node has no record of this launch"}, nil
 	}
-	s, running, err := askKeeper(ctx, l.control(ref.ID), keeperRequest{TTL: ttl, Seal: ref.Seal, Sent: time.Now()})
+	s, running, err := askKeeper(ctx, l.control(ref.ID), keeperRequest{TTL: ttl, Seal: ref.Seal, Part: ref.Part, Sent: time.Now()})
 	if err != nil {
 		return Status{}, err
 	}

@@ -48,6 +48,7 @@ type Ref struct {
 	Launch int                `json:"launch"`         // counts from 1 across all sandboxes of the job
 	Spec   events.SandboxSpec `json:"spec"`
 	Seal   bool               `json:"seal,omitempty"` // see Ending
+	Part   *budget.Part       `json:"part,omitempty"` // which a poll gives to the launch's model proxy
 }
 
 // NewID returns a sandbox id that is safe as a file, container or host name.

@@ -29,9 +29,10 @@ type account struct {
 	open      map[*request]struct{}
 	changed   chan struct{} // closed and replaced by wake
 	sealed    bool
-	exhausted bool      // a request was refused for lack of room
-	version   int       // of the count
-	until     time.Time // see AdmitFor; zero for no limit
+	exhausted bool        // a request was refused for lack of room
+	version   int         // of the count
+	until     time.Time   // see AdmitFor; zero for no limit
+	part      budget.Part // see Allow
 }
 
 // total counts open requests at their estimates. The caller holds mu.
@@ -56,7 +57,8 @@ func (a *account) count() budget.Count {
 	return budget.Count{Usage: a.total(), Settled: a.settled.Total(), Version: a.version}
 }
 
-// admit opens a request. It waits while those that are open might use up the room, and after the time of AdmitFor.
+// admit opens a request. It waits while those that are open might use up the room, beyond its part, and after the
+// time of AdmitFor.
 func (a *account) admit(ctx context.Context, q *request) error {
 	for {
 		again, err := a.tryAdmit(q)
@@ -77,10 +79,10 @@ func (a *account) tryAdmit(q *request) (again <-chan struct{}, _ error) {
 	switch {
 	case a.sealed:
 		return nil, errSealed
-	case a.room.Exhausted(a.settled.Total()):
+	case a.room.Exhausted(a.settled.Total()), a.part.Full:
 		a.exhausted = true
 		return nil, errExhausted
-	case a.room.Exhausted(a.total()), !a.until.IsZero() && time.Now().After(a.until):
+	case a.room.Exhausted(a.total()), a.part.Reached(a.total()), !a.until.IsZero() && time.Now().After(a.until):
 		return a.changed, nil
 	}
 
@@ -130,6 +132,14 @@ func (a *account) AdmitFor(d time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.until = timing.Later(a.until, time.Now().Add(d)) // a keeper that thaws handles old polls beside new ones
+	a.wake()
+}
+
+// Allow replaces the launch's part of the room that it shares with other launches.
+func (a *account) Allow(p budget.Part) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.part = p
 	a.wake()
 }
 

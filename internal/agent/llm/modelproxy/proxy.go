@@ -104,7 +104,11 @@ func New(ctx context.Context, cfg Config, deps Deps) *Proxy {
 		cfg: cfg, deps: deps, hide: secret.Hide(cfg.Secrets...), slots: make(chan struct{}, maxRequests),
 		steps: recorder{record: deps.Record},
 	}
+	if !cfg.Room.Divided {
+		p.part = budget.Whole
+	}
 	p.life, p.cutOff = context.WithCancel(ctx)
+
 	return p
 }
 
