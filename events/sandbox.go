@@ -19,7 +19,7 @@ type SandboxSpec struct {
 	Placement *SandboxPlacement `json:"placement,omitempty"` // nil: a local sandbox runs on the seat's holder, and takes no slot
 	Retries   int               `json:"retries,omitempty"`   // launches after a lost one
 
-	// Checkpoint is how often work that is to be pushed is saved, and 0 for never. It needs Repository, and feature level 6.
+	// Checkpoint is how often work that is to be pushed is saved. It is 0 without Repository, and may be in a job of release 0.6.0.
 	Checkpoint Millis `json:"checkpoint_ms,omitempty"`
 
 	// From feature level 6, and only for a local sandbox.

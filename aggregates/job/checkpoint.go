@@ -4,16 +4,16 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
 )
 
-// Why a retry starts afresh.
+// Why a launch starts afresh.
 const (
 	AfreshNone      = "no checkpoint had been saved"
 	AfreshGone      = "its checkpoint is gone or damaged"
-	AfreshOff       = "the role no longer has sandbox.checkpoint"
 	AfreshMoved     = "its branch has moved since its checkpoint"
 	AfreshRefused   = "its work could not be pushed, and the base branch has moved since"
 	AfreshStartLost = "the base branch no longer has the commit from which its work started"
@@ -55,13 +55,39 @@ func DecodeCheckpoint(blob []byte) (c Checkpoint) {
 	return c
 }
 
-// MayHaveCheckpoint reports whether a launch of j may have stored one. The record has only the spec of the newest.
-func MayHaveCheckpoint(j Record) bool {
-	return j.Spec != nil && j.Spec.Repository != nil && (j.Spec.Checkpoint > 0 || j.Sandbox.Launch > 1)
+// KeepsCheckpoint reports whether j has failed with saved work, which stays for its issue's next job for as long as its record does.
+func KeepsCheckpoint(j Record) bool {
+	ofIssue := j.Push.Ref != "" && !IsProposal(j) && j.Conversation != "" // an erasure takes its conversation
+	failed := j.Outcome != "" && RunOf(j).Failed && !j.Push.Pushed
+	unwanted := j.End == events.JobCancelled || j.End == events.JobSeatRemoved
+
+	return ofIssue && failed && !unwanted && !j.Checkpoint.Saved.IsZero()
+}
+
+// sayKept tells those who read why j has failed what becomes of its work.
+func sayKept(j Record) Record {
+	if KeepsCheckpoint(j) {
+		j.Why = strings.TrimSuffix(j.Why, ".") + ". The saved work is kept for seven days, and this issue's next run starts from it."
+	}
+
+	return j
+}
+
+// Predecessor returns the job that has last worked on the branch ref of a repository for the issue of j, if it keeps a checkpoint.
+func Predecessor(jobs []*Record, j Record, repository, ref string) (last Record, found bool) {
+	for _, other := range jobs {
+		sameIssue := other.Conversation == j.Conversation && other.Push.Ref == ref
+		sameRepository := other.Spec != nil && other.Spec.Repository != nil && other.Spec.Repository.URL == repository
+		if sameIssue && sameRepository && other.Created.After(last.Created) {
+			last = *other
+		}
+	}
+
+	return last, KeepsCheckpoint(last)
 }
 
 // HandOver returns what the next launch of j gets of the stored checkpoint. now is where that launch would start afresh.
-func HandOver(j Record, stored Checkpoint, next events.SandboxSpec, now events.JobPush) Checkpoint {
+func HandOver(j Record, stored Checkpoint, now events.JobPush) Checkpoint {
 	c := stored
 	c.Launch = j.Sandbox.Launch + 1
 	c.Number = 0
@@ -76,8 +102,6 @@ func HandOver(j Record, stored Checkpoint, next events.SandboxSpec, now events.J
 		why = AfreshNone
 	case !usable:
 		why = AfreshGone
-	case next.Checkpoint == 0:
-		why = AfreshOff
 	case stored.Push.Ref != now.Ref || stored.Push.Old != now.Old:
 		why = AfreshMoved
 	case j.Push.New != "" && stored.Push.Start != now.Start: // the forge may refuse all work from that start, as behind

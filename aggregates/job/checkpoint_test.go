@@ -3,6 +3,7 @@ package job_test
 import (
 	"bytes"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -28,15 +29,14 @@ func FuzzDecodeCheckpoint(f *testing.F) {
 
 // The placer repeats a handover for as long as the job finds no slot.
 func TestHandOverIsFinalAndCanBeRepeated(t *testing.T) {
-	spec := events.SandboxSpec{Checkpoint: 5000}
 	start := events.JobPush{Ref: "issue", Start: "main"}
 	j := job.Record{Sandbox: events.JobLaunch{Launch: 2}}
 	lateWrite := job.Checkpoint{Launch: 2, Number: 1 << 30}
 
 	for _, stored := range []job.Checkpoint{{}, {Launch: 1, Work: []byte("old"), Push: start}, {Launch: 2, Number: 7, Work: []byte("work"), Push: start}} {
 		for _, now := range []events.JobPush{start, {Ref: "issue", Start: "later"}, {Ref: "issue", Old: "hers", Start: "hers"}} {
-			first := job.HandOver(j, stored, spec, now)
-			if again := job.HandOver(j, first, spec, now); !reflect.DeepEqual(first, again) || lateWrite.After(first) {
+			first := job.HandOver(j, stored, now)
+			if again := job.HandOver(j, first, now); !reflect.DeepEqual(first, again) || lateWrite.After(first) {
 				t.Errorf("%+v became %+v, and then %+v", stored, first, again)
 			}
 
@@ -44,6 +44,68 @@ func TestHandOverIsFinalAndCanBeRepeated(t *testing.T) {
 			if (len(first.Work) > 0) != continues || (first.Afresh == "") != continues {
 				t.Errorf("at %+v, %+v became %+v", now, stored, first)
 			}
+		}
+	}
+}
+
+func failedOnIssue(key string, created time.Time) *job.Record {
+	return &job.Record{
+		Handle: "dev", Key: key, Kind: events.JobSandbox, Conversation: "team/shop#1", Created: created, Since: created,
+		State: events.JobEnded, End: events.JobCompleted, Outcome: events.JobFailed, Closed: true,
+		Spec: &events.SandboxSpec{Repository: &events.RepositorySpec{URL: "shop"}},
+		Push: events.JobPush{Ref: "issue"}, Checkpoint: events.JobCheckpoint{Saved: created},
+	}
+}
+
+func TestOnlyTheIssuesLastRunHandsItsWorkOn(t *testing.T) {
+	began := time.Unix(1000, 0)
+	for name, c := range map[string]struct {
+		change func(last *job.Record)
+		want   string // the key of the job whose work the next one gets
+	}{
+		"failed":               {func(*job.Record) {}, "last"},
+		"timed out":            {func(j *job.Record) { j.Outcome = events.JobTimeout }, "last"},
+		"lost":                 {func(j *job.Record) { j.Outcome = events.JobLost }, "last"},
+		"done":                 {func(j *job.Record) { j.Outcome = events.JobDone }, ""},
+		"cancelled":            {func(j *job.Record) { j.End = events.JobCancelled }, ""},
+		"stopped at its push":  {func(j *job.Record) { j.Why = job.WhyCalledOff("it is closed", "reopen it") }, ""},
+		"pushed":               {func(j *job.Record) { j.Push.Pushed = true }, ""},
+		"nothing saved":        {func(j *job.Record) { j.Checkpoint = events.JobCheckpoint{} }, ""},
+		"never launched":       {func(j *job.Record) { j.Push = events.JobPush{} }, "first"},
+		"another conversation": {func(j *job.Record) { j.Conversation = "chat" }, "first"},
+		"another branch":       {func(j *job.Record) { j.Push.Ref = "other" }, "first"},
+		"another repository":   {func(j *job.Record) { j.Spec.Repository.URL = "other" }, "first"},
+	} {
+		last := failedOnIssue("last", began.Add(time.Hour))
+		c.change(last)
+
+		got, found := job.Predecessor([]*job.Record{last, failedOnIssue("first", began)}, job.Record{Conversation: "team/shop#1"}, "shop", "issue")
+		if found != (c.want != "") || (found && got.Key != c.want) {
+			t.Errorf("%s: got %q, %t; want %q", name, got.Key, found, c.want)
+		}
+	}
+}
+
+func TestNewerJobsCrowdOutNoKeptCheckpoint(t *testing.T) {
+	began := time.Unix(1000, 0)
+	jobs := []*job.Record{failedOnIssue("kept", began)}
+	for range 200 {
+		jobs = append(jobs, &job.Record{Key: "newer", State: events.JobEnded, Closed: true, Since: began.Add(time.Hour)})
+	}
+
+	for age, want := range map[time.Duration]bool{job.KeepEndedFor: false, job.KeepEndedFor + time.Second: true} {
+		if got := slices.Contains(job.Expired(jobs, began.Add(age)), "kept"); got != want {
+			t.Errorf("after %v, expired is %t", age, got)
+		}
+	}
+}
+
+func TestCapsCutAJobShortOnlySoOften(t *testing.T) {
+	j := job.Record{Spec: &events.SandboxSpec{Checkpoint: 5000}, Push: events.JobPush{Ref: "issue"}}
+	for launch, want := range map[int]bool{1: true, 24: true, 25: false} {
+		j.Sandbox.Launch = launch
+		if got := job.WaitsAtCap(j); got != want {
+			t.Errorf("after launch %d, it waits: %t", launch, got)
 		}
 	}
 }

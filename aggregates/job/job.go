@@ -22,11 +22,12 @@ const (
 	MaxOpen = 500
 	// MaxText bounds arguments, answers and an agent's saved state, in bytes.
 	MaxText = 64 << 10
+	// KeepEndedFor is how long the record of an ended job stays at most.
+	KeepEndedFor = 7 * 24 * time.Hour
 
 	maxExchanges = 100 // keeps the record within one message of the broker
 	maxWhy       = 4 << 10
 	keepEnded    = 100
-	keepEndedFor = 7 * 24 * time.Hour
 )
 
 // FinishedID returns the id of the mail that resumes a job.
@@ -109,6 +110,7 @@ type Exit struct {
 	MailEnd     uint64 // MAIL's position, if there is a question
 	Steps       bool   // some of the launch's steps are stored
 	Discarded   bool   // see Record
+	AtCap       bool   // see WaitsAtCap
 }
 
 // Finish records the end of the running launch. After a lost one, j is queued again if its spec allows.
@@ -116,6 +118,9 @@ func Finish(j Record, e Exit, now time.Time) Record {
 	j = stopWaiting(j)
 	j.Log = Text(e.Log)
 	j.Discarded = j.Discarded || e.Discarded
+	if e.AtCap {
+		return Enqueue(ReleaseSandbox(j), now)
+	}
 	if e.Outcome == events.JobLost && j.Spec != nil && j.Lost < j.Spec.Retries {
 		j.Lost++
 		return Enqueue(ReleaseSandbox(j), now)
@@ -142,7 +147,8 @@ func Finish(j Record, e Exit, now time.Time) Record {
 	}
 
 	j.Outcome, j.ExitCode, j.Result, j.Why = e.Outcome, e.Code, Text(e.Result), events.Shorten(e.Why, maxWhy)
-	return Ready(ReleaseSandbox(j), now)
+
+	return Ready(ReleaseSandbox(sayKept(j)), now)
 }
 
 // Accepts reports whether the control message at seq, sent for a round, is the one that continues j.
@@ -333,7 +339,8 @@ func Expired(jobs []*Record, now time.Time) (keys []string) {
 			crowded = wrong >= keepEnded
 			wrong++
 		}
-		if (crowded || now.Sub(j.Since) > keepEndedFor) && len(Owed(*j)) == 0 {
+		crowded = crowded && !KeepsCheckpoint(*j) // the store for files bounds those
+		if (crowded || now.Sub(j.Since) > KeepEndedFor) && len(Owed(*j)) == 0 {
 			keys = append(keys, j.Key)
 		}
 	}

@@ -15,3 +15,9 @@ func RetriesQuickly(j Record) bool { return MayOverlap(j) && j.Lost < j.Spec.Ret
 func UntilLost(silent, absent, leaseTTL time.Duration) time.Duration {
 	return max(0, 2*leaseTTL-min(silent, absent))
 }
+
+// maxCutLaunches bounds the launches of a job that caps keep cutting short, or it could take all of each day's budget for ever.
+const maxCutLaunches = 25
+
+// WaitsAtCap reports whether j runs again, without using a retry, if a cap has cut its newest launch short.
+func WaitsAtCap(j Record) bool { return MayOverlap(j) && j.Sandbox.Launch < maxCutLaunches }

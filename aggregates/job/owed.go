@@ -16,7 +16,7 @@ type EffectKind string
 const (
 	Complete EffectKind = "complete" // record Mail[N] in the ledger; ID tells it from earlier mail at that index
 	Wake     EffectKind = "wake"     // send the control mail of round N
-	Close    EffectKind = "close"    // answer the seats that asked, complete the resume, erase the context and the checkpoint
+	Close    EffectKind = "close"    // answer the seats that asked, complete the resume, erase the context and an unkept checkpoint
 	Post     EffectKind = "post"     // deliver the message ID to the reply address
 	Stop     EffectKind = "stop"     // stop Sandbox
 	Publish  EffectKind = "publish"  // push the work of Sandbox, and open its pull request
@@ -114,7 +114,9 @@ func Performed(j Record, e Effect) (_ Record, changed bool) {
 		j.Mail[e.N].Digests = nil
 	case Close:
 		j.Closed = true
-		j.Checkpoint.Saved = time.Time{}
+		if !KeepsCheckpoint(j) {
+			j.Checkpoint.Saved = time.Time{}
+		}
 		for _, v := range Contexts(&j) {
 			*v = events.JobData{}
 		}

@@ -47,10 +47,10 @@ func Published(j Record, declined string, now time.Time) Record {
 
 	j.Why = events.Shorten(describePush(j.Push, declined), maxWhy)
 	if saved := j.Checkpoint.Continued; declined == "" && !saved.IsZero() { // reviewers see neither the job nor its steps
-		j.Why += " The run was interrupted, and went on from the work that was saved at " + saved.UTC().Format("15:04:05 UTC on 2 January") + "."
+		j.Why += " The run went on from the work that was saved at " + saved.UTC().Format("15:04:05 UTC on 2 January") + "."
 	}
 
-	return j
+	return sayKept(j)
 }
 
 // Redo queues j again because its work cannot be pushed any more, or fails it if its retries are used up. It keeps its result

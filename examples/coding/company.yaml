@@ -13,7 +13,6 @@ roles:
     network: none
     sandbox:
       command: [claude, -p, --allowedTools, "Bash,Edit,Write"]
-      checkpoint: 1m
       placement: any
       model_provider: anthropic
     repository: {url: "https://git.example/team/shop", api: gitea, token: forge, label: agent}

@@ -23,7 +23,6 @@ roles:
       command: [claude, -p, --allowedTools, "Bash,Edit,Write"]
       setup: [go, mod, download]
       cache: 20GB
-      checkpoint: 1m
       timeout: 2h
       placement: any
       model_provider: anthropic

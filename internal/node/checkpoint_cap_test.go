@@ -61,29 +61,29 @@ func TestARunThatWaitsAtTheCapCanBeStopped(t *testing.T) {
 }
 
 func TestNoOtherFailureAtTheCapRunsAgain(t *testing.T) {
-	for name, arrange := range map[string]func(*keepingDesk, *sandbox.Status){
-		"its own failure": func(d *keepingDesk, s *sandbox.Status) {
-			d.save(1, earlyWork)
-			s.Exhausted = false
-		},
-		"no retry left": func(d *keepingDesk, _ *sandbox.Status) {
-			d.retryAfter(d.dropSandbox)
-			d.retryAfter(d.dropSandbox)
-			d.save(1, earlyWork)
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
-				status := d.underACap()
-				arrange(d, &status)
-				d.exit(firstIssue, status)
+	atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
+		status := d.underACap()
+		status.Exhausted = false
+		d.save(1, earlyWork)
+		d.exit(firstIssue, status)
+		d.expectReply(firstIssue, "exited with code 1.")
+	})
+}
 
-				want := "exited with code 1."
-				if status.Exhausted {
-					want = "exited with code 1, after a spending limit was reached."
-				}
-				d.expectReply(firstIssue, want)
-			})
-		})
-	}
+func TestAWaitAtTheCapUsesNoRetry(t *testing.T) {
+	atKeepingDesk(t, func(t *testing.T, d *keepingDesk) {
+		cutShort := d.underACap()
+		d.retryAfter(d.dropSandbox)
+		d.retryAfter(d.dropSandbox) // the last retry
+		d.save(1, earlyWork)
+
+		for _, raised := range []string{"day: 2M", "day: 3M"} {
+			d.exit(firstIssue, cutShort)
+			d.expectRunning()
+			d.expectRetry(d.retryAfter(func() { d.revise("day: 1M", raised) }), "main", earlyWork, "")
+		}
+		if lost := d.job(firstIssue).Lost; lost != 3 {
+			t.Errorf("it has used %d retries, want 3", lost)
+		}
+	})
 }

@@ -106,10 +106,6 @@ func TestStoredCheckpointIsDroppedIfItCannotBePushed(t *testing.T) {
 			_ = d.Conn.Stream(events.StreamBlobs).Purge(d.t.Context(), d.Subjects.Prefix()+".blobs.sessions.>", 1<<40)
 			d.dropSandbox()
 		}},
-		job.AfreshOff: {"main", func(d *keepingDesk) {
-			d.revise(", checkpoint: 5s", "")
-			d.dropSandbox()
-		}},
 	} {
 		t.Run(afresh, func(t *testing.T) {
 			atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
@@ -238,7 +234,10 @@ const (
 
 func TestStoredCheckpointGoesWithItsJob(t *testing.T) {
 	for name, end := range map[string]func(*keepingDesk){
-		"failed":    func(d *keepingDesk) { d.exit(firstIssue, sandbox.Status{ExitCode: 1}) },
+		"failed, and then retired": func(d *keepingDesk) {
+			d.fail()
+			d.retire()
+		},
 		"cancelled": func(d *keepingDesk) { d.cancel() },
 		"retired":   func(d *keepingDesk) { d.retire() },
 		"after a crash": func(d *keepingDesk) {

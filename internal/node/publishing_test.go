@@ -402,6 +402,10 @@ func TestPublishingSparesAFailingForge(t *testing.T) {
 
 func TestPublishingChargesAnExitOnce(t *testing.T) {
 	atPublishingDesk(t, func(t *testing.T, d *publishingDesk) {
+		d.revise("retries: 1", "retries: 0") // or each try at the push would poll, to see that the host is there
+		d.cancel()
+		d.comment()
+
 		d.failAt(mirrortest.Push, errForgeDown)
 		d.exit(firstIssue, sandbox.Status{Stdout: "fix", Usage: []byte(`{"input_tokens":4321}`)})
 		d.expectRunning()

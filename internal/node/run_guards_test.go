@@ -27,22 +27,10 @@ func (d *placingDesk) expectRetryAfterStop(task string) {
 }
 
 func TestARetryWithoutCheckpointWaitsForTheStop(t *testing.T) {
-	t.Run("the role never had it", func(t *testing.T) {
-		atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) { d.expectRetryAfterStop(firstIssue) })
-	})
-
-	t.Run("the role has lost it", func(t *testing.T) {
-		atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
-			d.revise(", checkpoint: 5s", "")
-			d.expectRetryAfterStop(firstIssue)
-		})
-	})
-
-	t.Run("the role has gained it", func(t *testing.T) {
-		atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
-			d.revise("lost_after: 1m", "lost_after: 1m, checkpoint: 5s")
-			d.expectRetryAfterStop(firstIssue)
-		})
+	atPlacingDesk(t, func(_ *testing.T, d *placingDesk) {
+		d.give("t1")
+		d.expectRunning("b:t1")
+		d.expectRetryAfterStop("t1")
 	})
 }
 

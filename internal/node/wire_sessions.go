@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
@@ -42,7 +43,7 @@ type keptSessions struct {
 	terms   func(handle string) (size int64, retained bool)
 }
 
-// openWork adds to openMail the mail and the sessions of the seat's open jobs.
+// openWork adds to openMail the mail and the sessions of the seat's open jobs, and of those that keep a checkpoint.
 func (n *Node) openWork(ctx context.Context, handle string) (map[string]bool, error) {
 	work, err := n.openMail(ctx, handle)
 	if err != nil {
@@ -50,7 +51,9 @@ func (n *Node) openWork(ctx context.Context, handle string) (map[string]bool, er
 	}
 	jobs := map[string]job.Record{}
 	_, err = jobstore.Reader{Store: n.Store}.Scan(ctx, handle, func(j job.Record) {
-		if jobs[j.Key] = j; j.State == events.JobEnded {
+		jobs[j.Key] = j
+		keeps := job.KeepsCheckpoint(j) && time.Since(j.Since) < job.KeepEndedFor
+		if j.State == events.JobEnded && !keeps {
 			delete(jobs, j.Key)
 		}
 	})

@@ -1,7 +1,6 @@
 package sim_test
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -66,7 +65,7 @@ func (w *continuers) judgeLoss(j job.Record) {
 		if lost {
 			w.judgePatience(before, j)
 		}
-		if j.Sandbox.Launch > before.Sandbox.Launch && j.Lost > 0 {
+		if j.Sandbox.Launch > before.Sandbox.Launch { // a first launch may go on from the last job
 			w.judgeRetry(j)
 		}
 	}
@@ -165,13 +164,15 @@ func (w *continuers) judgePoll(ref sandbox.Ref, ttl time.Duration) {
 // judgeWork takes in a push that leaves a node.
 func (w *continuers) judgeWork(p events.JobPush) {
 	work := p.New[strings.LastIndex(p.New, "+")+1:]
-	id, _, _ := strings.Cut(work, "/")
-	var launch int
-	_, _ = fmt.Sscanf(work[strings.LastIndex(work, "/")+1:], "%d@end", &launch) // there is no launch 0
+	var r *sandboxRun
+	for _, v := range w.runs.Range { // two jobs may have made the same of one kept checkpoint
+		if run := v.(*sandboxRun); run.work("end") == work && (r == nil || r.lost.Load()) {
+			r = run
+		}
+	}
 
-	r := w.runOf(id, launch)
 	switch {
-	case r == nil || work != r.work("end"):
+	case r == nil:
 		w.fault("no launch has made the work %q", work)
 	case r.lost.Load():
 		w.fault("the work of a lost launch is pushed: %q", work)

@@ -18,8 +18,8 @@ const (
 	defaultTTL       = 45 * time.Second
 	defaultLostAfter = 15 * time.Minute
 
-	withCheckpoint    = "timeout: 2h, checkpoint: 5s"
-	withoutCheckpoint = "timeout: 2h"
+	withCheckpoint = "timeout: 2h, checkpoint: 5s"
+	withoutRetry   = "timeout: 2h, retries: 0"
 )
 
 // A lossStory is a fleet of four nodes without random faults, each of which hosts the launch for one issue.
@@ -211,7 +211,7 @@ func TestAnOutageOfAllLosesNoLaunch(t *testing.T) {
 }
 
 func TestTheLastLaunchGetsItsLostAfter(t *testing.T) {
-	playLoss(t, withCheckpoint+", retries: 0", false, func(w lossStory) {
+	playLoss(t, withoutRetry, false, func(w lossStory) {
 		w.takeAway(w.nodeOf("host"), sim.Stop, 5*time.Minute)
 		w.pass(6 * time.Minute)
 		w.expectNoLoss()
@@ -234,23 +234,20 @@ func TestLostAfterIsWaitedOnce(t *testing.T) {
 	for name, happen := range meanwhile {
 		for _, bundles := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", bundles=", bundles), func(t *testing.T) {
-				playLoss(t, withoutCheckpoint, bundles, func(w lossStory) { w.expectOneWait(happen) })
+				playLoss(t, withoutRetry, bundles, func(w lossStory) { w.expectOneWait(happen) })
 			})
 		}
 	}
 }
 
 func (w lossStory) expectOneWait(meanwhile func(lossStory)) {
-	began := time.Now()
 	id := w.takeAway(w.nodeOf("host"), sim.Crash, never)
 	w.after(10*time.Minute, func() { meanwhile(w) })
 	w.pass(defaultLostAfter - defaultTTL/3)
 	w.expectNoLoss()
 
 	w.pass(2 * time.Minute)
-	if r := w.runOf(id, 2); r == nil || len(w.job(id).Stop) > 0 {
-		w.t.Errorf("the job says %q, and an erasure would wait for %v", w.job(id).Why, w.job(id).Stop)
-	} else {
-		w.t.Logf("it starts again after %v", r.began.Sub(began))
+	if j := w.job(id); j.Outcome == "" || len(j.Stop) > 0 {
+		w.t.Errorf("the job says %q, and an erasure would wait for %v", j.Why, j.Stop)
 	}
 }

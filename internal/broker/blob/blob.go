@@ -39,6 +39,8 @@ type Group struct {
 	Seat  string `json:"seat"`
 	Scope string `json:"scope"`
 	ID    string `json:"id"`
+	// Conversation is no part of the name. An erasure of anybody who has written there removes the group.
+	Conversation string `json:"conversation,omitempty"`
 }
 
 // ErrFull means that the blob would exceed the total, or fill the broker's disk.

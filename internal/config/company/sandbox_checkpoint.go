@@ -7,7 +7,10 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
 
-const minCheckpoint = 5 * time.Second
+const (
+	minCheckpoint     = 5 * time.Second
+	defaultCheckpoint = time.Minute
+)
 
 // readCheckpoint reads sandbox.checkpoint. The role's sandbox and repository must have been read.
 func (r *Role) readCheckpoint(role strictyaml.Map) {
@@ -17,14 +20,16 @@ func (r *Role) readCheckpoint(role strictyaml.Map) {
 	}
 
 	_, hasRepository := role.Get("repository")
+	if hasRepository {
+		r.Sandbox.Checkpoint = events.MillisOf(defaultCheckpoint)
+	}
+
 	for _, n := range placesAt(sandbox, "checkpoint") {
 		every, ok := readCheckpointInterval(n)
 		switch {
 		case !ok:
 		case !hasRepository:
 			n.Refuse("saves the work in a checkout, and the role has no repository", "add repository to the role, or remove checkpoint")
-		case r.Sandbox.Retries == 0:
-			n.Warn("is of no use with retries: 0, because only a retry continues from a checkpoint", "remove retries, or write retries: 2")
 		case every >= r.Sandbox.Timeout.Duration():
 			n.Warn("is not shorter than timeout, so nothing is saved while the command runs", "write a shorter interval, or a longer timeout")
 		}
@@ -33,7 +38,7 @@ func (r *Role) readCheckpoint(role strictyaml.Map) {
 }
 
 func readCheckpointInterval(n strictyaml.Place) (time.Duration, bool) {
-	const fix = "write how often the work is saved, such as 30s or 1m, or remove checkpoint to save none"
+	const fix = "write how often the work is saved, such as 30s or 1m"
 	if !n.IsText() { // true, false, 0 or 60
 		n.Refuse("is not a number with a unit", fix)
 		return 0, false

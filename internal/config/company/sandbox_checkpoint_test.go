@@ -10,15 +10,15 @@ import (
 
 func TestCheckpointIsRead(t *testing.T) {
 	for keys, want := range map[string]string{
-		"placement: any":                     "0s []",
+		"placement: any":                     "1m0s []",
 		"checkpoint: 5s":                     "5s []",
 		"checkpoint: 1 min":                  "1m0s []",
-		"checkpoint: 1m\n      retries: 0":   "only a retry continues",
+		"checkpoint: 1m\n      retries: 0":   "1m0s []",
 		"checkpoint: 1h\n      timeout: 60m": "not shorter than timeout",
 		"checkpoint: 4999ms":                 "from 5s to a year",
-		"checkpoint: 0s":                     "remove checkpoint to save none",
-		"checkpoint: 0":                      "remove checkpoint to save none",
-		"checkpoint: false":                  "remove checkpoint to save none",
+		"checkpoint: 0s":                     "such as 30s or 1m",
+		"checkpoint: 0":                      "such as 30s or 1m",
+		"checkpoint: false":                  "such as 30s or 1m",
 		"checkpoint: true":                   "such as 30s or 1m",
 		"checkpoint: 60":                     "such as 30s or 1m",
 		"checkpoint: {every: 1m}":            "such as 30s or 1m",

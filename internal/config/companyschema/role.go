@@ -107,7 +107,7 @@ func jobKeys() keys {
 			{"placement", node{"anyOf": []node{enum("any"), placement()}}.called("map").unset("the seat's holder").
 				doc("`any`, or the nodes in whose [slots](jobs.md#placed-sandboxes) the sandbox may run. Not with `provider`")},
 			{"retries", integer(0, 10).unset("`0`, or `2` with `repository`").doc("how often a job's lost launches are repeated: 10 at most")},
-			{"checkpoint", duration.
+			{"checkpoint", duration.unset("`1m` with `repository`").
 				doc("how often work that is to be pushed is [saved](repository.md#checkpoints): at least `5s`. Needs `repository`")},
 			{"setup", program.
 				doc("a program and its arguments, which [runs before the command](jobs.md#setup), such as `[npm, ci]`. Not with `provider`")},

@@ -128,13 +128,19 @@ func (p *placer) readCheckout(ctx context.Context, j job.Record, repo events.Rep
 	return checkout{JobPush: push, background: assigned.Background, notes: assigned.Notes, subject: assigned.Subject}, err
 }
 
-// continueFrom gives a retry the job's checkpoint and the commit from which that started, or records why it starts afresh.
+// continueFrom gives a launch a checkpoint and the commit from which that started, or records why it starts afresh. A retry gets
+// the job's own, and a first launch the one that the last job keeps.
 func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.SandboxSpec, c *checkout) error {
-	if p.Blobs == nil || j.Push.Ref == "" || j.Spec.Checkpoint == 0 || job.LastLaunchAsked(j) { // that has pushed its work
+	from := j
+	saved := job.MayOverlap(j) && !job.LastLaunchAsked(j) // that has pushed its work
+	if j.Sandbox.Launch == 0 {
+		from, saved = job.Predecessor(p.seat.Jobs(), j, spec.Repository.URL, c.Ref)
+	}
+	if p.Blobs == nil || !saved || p.seat.Erasing(from.Baggage.Chain) {
 		return nil
 	}
 
-	next, err := p.handOver(ctx, j, spec, c.JobPush)
+	next, err := p.handOver(ctx, from, j, spec, c.JobPush)
 	since := p.storeFailsSince(j)
 	if errors.Is(err, errCheckpointUnread) && !since.IsZero() && time.Since(since) > awaitCheckpointFor {
 		next = job.Checkpoint{Afresh: events.Shorten(err.Error(), maxSkipped)}
@@ -150,15 +156,20 @@ func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.Sa
 	return p.recordCheckpoint(j, func(r *events.JobCheckpoint) { *r = events.JobCheckpoint{Saved: next.At, Afresh: next.Afresh} })
 }
 
-// handOver makes the stored checkpoint that of the next launch of j, which would start afresh at now. It may be repeated.
-func (p *placer) handOver(ctx context.Context, j job.Record, spec *events.SandboxSpec, now events.JobPush) (job.Checkpoint, error) {
-	stored, version, err := p.readCheckpoint(ctx, j)
+// handOver makes the checkpoint of from that of the next launch of j, which would start afresh at now. It may be repeated.
+func (p *placer) handOver(ctx context.Context, from, j job.Record, spec *events.SandboxSpec, now events.JobPush) (job.Checkpoint, error) {
+	own, version, err := p.readCheckpoint(ctx, j)
+	stored := own
+	if err == nil && from.Key != j.Key {
+		stored, _, err = p.readCheckpoint(ctx, from)
+	}
 	if err != nil {
 		return job.Checkpoint{}, fmt.Errorf("%w: %w", errCheckpointUnread, err)
 	}
 
-	next := job.HandOver(j, stored, *spec, now)
-	if stored.After(next) {
+	next := job.HandOver(from, stored, now)
+	next.Launch = j.Sandbox.Launch + 1
+	if own.After(next) {
 		return next, fmt.Errorf("%w: %w", errCheckpointUnread, errLaterLaunch)
 	}
 

@@ -24,14 +24,20 @@ const (
 )
 
 // checkpointGroup is among the sessions of the job's first mail (see session.Name), so it counts, expires and is erased as those
-// do. Its scope keeps it apart from an agent's session, and from an earlier job on the same mail.
+// do. Its scope keeps it apart from an agent's session, and from an earlier job on the same mail. The work on an issue may have come from
+// the job of somebody else who has written there, so her erasure must find it too.
 func checkpointGroup(j job.Record) blob.Group {
 	var first string
 	if len(j.Mail) > 0 {
 		first = cmp.Or(j.Mail[0].EventIDs...)
 	}
 
-	return blob.Group{Kind: blob.Sessions, Seat: j.Handle, Scope: fmt.Sprint(j.ID(), ".", j.Created.UnixNano()), ID: "mail:" + first}
+	g := blob.Group{Kind: blob.Sessions, Seat: j.Handle, Scope: fmt.Sprint(j.ID(), ".", j.Created.UnixNano()), ID: "mail:" + first}
+	if !job.IsProposal(j) {
+		g.Conversation = j.Conversation
+	}
+
+	return g
 }
 
 // readCheckpoint returns the stored checkpoint of j, which is zero if it is absent or damaged, and the version for a swap.
@@ -82,14 +88,14 @@ func (l *Launcher) withdrawCheckpoint(ctx context.Context, j job.Record) {
 	defer cancel()
 
 	now, err := l.reader().Get(ctx, j.Handle, j.ID())
-	if errcode.Is(err, errcode.UnknownJob) || now.State == events.JobEnded {
+	if errcode.Is(err, errcode.UnknownJob) || (now.State == events.JobEnded && !job.KeepsCheckpoint(now)) {
 		_ = l.Blobs.Erase(ctx, checkpointGroup(j))
 	}
 }
 
 // DropCheckpoint erases the checkpoint of a job that has ended. Its group stays, so that a late write expires with it.
 func (d *Deps) DropCheckpoint(ctx context.Context, j job.Record) error {
-	if d.Blobs == nil || !job.MayHaveCheckpoint(j) {
+	if d.Blobs == nil || repositoryURL(j.Spec) == "" {
 		return nil
 	}
 
@@ -118,9 +124,25 @@ type copier struct {
 	stored job.Checkpoint // the newest that it knows to be stored, without its work
 }
 
+// saves reports whether the checkpoints of the launch of j are stored.
+func (l *Launcher) saves(j job.Record) bool {
+	return l.Blobs != nil && l.Hosts != nil && job.MayOverlap(j)
+}
+
+// copyLastCheckpoint stores what a launch has saved as it ended, before its failure is recorded. Otherwise the older checkpoint
+// stays, and the job says why.
+func (l *Launcher) copyLastCheckpoint(ctx context.Context, j job.Record) {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+
+	if l.saves(j) && !j.Push.Pushed {
+		_ = (&copier{Launcher: l, j: j}).copy(ctx)
+	}
+}
+
 // copyCheckpoints stores the checkpoints of the launch of j, until ctx ends.
 func (l *Launcher) copyCheckpoints(ctx context.Context, j job.Record) {
-	if l.Blobs == nil || j.Spec.Checkpoint == 0 || j.Push.Ref == "" {
+	if !l.saves(j) {
 		return
 	}
 
@@ -150,28 +172,24 @@ func (l *Launcher) Publish(ctx context.Context, j job.Record) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	if l.Hosts != nil && !j.Push.Pushed {
+	if !j.Push.Pushed {
 		copying.Go(func() { l.copyCheckpoints(ctx, j) })
 	}
 
 	return l.publish(ctx, j)
 }
 
-// waitsAtCap reports whether a launch that has run out of room is to be retried, and then stores its last checkpoint. A job waits
-// for a cap, but not for an allowance.
+// waitsAtCap reports whether a launch that has run out of room is to be continued. A job waits for a cap, but not for an allowance.
 func (l *Launcher) waitsAtCap(ctx context.Context, j job.Record) bool {
-	if l.Blobs == nil || l.Hosts == nil || !job.RetriesQuickly(j) {
+	if !l.saves(j) || !job.WaitsAtCap(j) {
 		return false
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	if room, err := l.Room(ctx, j); err == nil && room.Rationed { // after an error, the placer asks again
-		return false
-	}
-	_ = (&copier{Launcher: l, j: j}).copy(ctx) // the older checkpoint stays, and the job says why
+	room, err := l.Room(ctx, j)
 
-	return true
+	return err != nil || !room.Rationed // after an error, the placer asks again
 }
 
 // copy stores the launch's checkpoint if there is a new one, and records what its keeper says.

@@ -267,9 +267,7 @@ func (l *Launcher) exited(ctx context.Context, j job.Record, status sandbox.Stat
 		}
 		if status.Exhausted && !status.Unpushed {
 			exit.Why += ", after a spending limit was reached"
-			if l.waitsAtCap(ctx, j) {
-				exit.Outcome = events.JobLost // which queues it
-			}
+			exit.AtCap = l.waitsAtCap(ctx, j)
 		}
 	} else if exit.Question != "" {
 		// Nobody polls during a question. If this fails, the next launch gets a new sandbox.
@@ -289,6 +287,10 @@ func (l *Launcher) finish(ctx context.Context, launched job.Record, exit job.Exi
 	if exit.Code != nil { // otherwise its host may be silent, and the stop that follows copies them
 		exit.Steps = l.copyLastSteps(ctx, l.tenure, l.seat, launched, launched.Sandbox)
 	}
+	if exit.Code != nil && exit.Outcome != events.JobDone {
+		l.copyLastCheckpoint(ctx, launched)
+	}
+
 	return l.endLaunch(ctx, launched, func(j job.Record) job.Record { return job.Finish(j, exit, utcNow()) })
 }
 

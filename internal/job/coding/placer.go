@@ -169,7 +169,7 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 		return "", p.dequeue(ctx, j, func(j job.Record) job.Record { return job.Defer(j, utcNow()) })
 	}
 
-	if p.awaitsStop(j, spec) {
+	if p.awaitsStop(j) {
 		return "its earlier sandbox has not been stopped yet", nil
 	}
 	if spec.Placement != nil {
@@ -227,10 +227,10 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 	return "", p.launch(ctx, j, spec, at, in)
 }
 
-// awaitsStop reports whether the next launch of j, under spec, has to wait for the stop of an earlier one. A launch that seems lost
+// awaitsStop reports whether the next launch of j has to wait for the stop of an earlier one. A launch that seems lost
 // may still run, until it has gone unpolled for long enough.
-func (p *placer) awaitsStop(j job.Record, spec *events.SandboxSpec) bool {
-	if len(j.Stop) == 0 || (job.MayOverlap(j) && spec.Checkpoint > 0) {
+func (p *placer) awaitsStop(j job.Record) bool {
+	if len(j.Stop) == 0 || job.MayOverlap(j) {
 		return false
 	}
 

@@ -98,6 +98,10 @@ func (p *publisher) end(ctx context.Context, url, declined string) error {
 		return p.record(ctx, func(j *job.Record) { *j = job.AskAfterPush(*j, mailEnd, utcNow()) })
 	}
 
+	if declined != "" {
+		p.copyLastCheckpoint(ctx, p.j)
+	}
+
 	published := job.Published
 	if job.IsProposal(p.j) {
 		published = job.Proposed

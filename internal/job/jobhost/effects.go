@@ -254,7 +254,7 @@ func (d *Deps) close(ctx context.Context, t commands.Tenure, j job.Record) error
 			}
 		}
 	}
-	if err != nil {
+	if err != nil || job.KeepsCheckpoint(j) {
 		return err
 	}
 

@@ -173,6 +173,9 @@ func eraseJob(ctx context.Context, store broker.Store, handle, key string) error
 
 // drop erases a job, and forgets it.
 func (s *seat) drop(ctx context.Context, key string) error {
+	if err := s.dropKept(ctx, s.get(key)); err != nil {
+		return err
+	}
 	if err := eraseJob(ctx, s.Store, s.handle(), key); err != nil {
 		return err
 	}
@@ -182,6 +185,15 @@ func (s *seat) drop(ctx context.Context, key string) error {
 	defer s.mu.Unlock()
 	delete(s.tracked, key)
 	return nil
+}
+
+// dropKept erases the checkpoint that a job has kept, before the record goes that leads to it.
+func (d *Deps) dropKept(ctx context.Context, j job.Record) error {
+	if !job.KeepsCheckpoint(j) {
+		return nil
+	}
+
+	return d.Coding.DropCheckpoint(ctx, j)
 }
 
 // dropForGood is drop for a job that no late copy may bring back. It waits for the seat's writes, which pruning must not.

@@ -187,6 +187,10 @@ func (x *retiring) windUp(ctx context.Context, j job.Record) (err error) {
 			return fmt.Errorf("%s %s: %w", e.Kind, j.ID(), err)
 		}
 	}
+	if err := x.deps.dropKept(ctx, j); err != nil {
+		return err
+	}
+
 	// The parts go first, because a removed seat has no holder that would find abandoned ones.
 	store := x.deps.Store
 	if err := erase(ctx, store, store.Subjects().JobPart(j.Handle, j.Key, "*")); err != nil {

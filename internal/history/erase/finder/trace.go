@@ -209,11 +209,15 @@ func (t *Trace) mail(m events.Message) {
 }
 
 func (t *Trace) group(data []byte) error {
-	var g struct{ Kind, Seat, Scope, ID string }
+	var g struct{ Kind, Seat, Scope, ID, Conversation string }
 	if err := json.Unmarshal(data, &g); err != nil {
 		return err
 	}
 	t.Seat, t.Scope, t.Place, t.Data = g.Seat, g.Scope, g.Kind, data
+	if g.Conversation != "" {
+		t.links = append(t.links, threadLink(t.Seat, g.Conversation))
+	}
+
 	if t.Place == streams.Attachments {
 		t.linkMail(g.ID)
 		if sender, conversation, named := events.ParseFilesOf(g.Scope); named { // the id may be another's

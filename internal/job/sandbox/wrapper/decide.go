@@ -136,7 +136,7 @@ func (f findings) notes() (notes []string) {
 		{"These folders could not be read, and new files in them were left out", f.unreadable},
 		{"The commits of these other branches were left out", f.sideBranches},
 		{"These files were left out, because git ignores them", f.ignored},
-		{"The run continued from a checkpoint, and these files and folders of the lost launch were left out of that", f.unsaved},
+		{"The run continued from a checkpoint, and these files and folders of the earlier launch were left out of that", f.unsaved},
 	} {
 		if len(list.paths) > 0 {
 			notes = append(notes, list.about+": "+names(list.paths, maxNoted)+".")

@@ -121,7 +121,7 @@ func (s *saver) supervise(cmd *exec.Cmd) int {
 		finishSaving = s.start()
 	}
 	if code := run(cmd, os.Stdout, os.Stderr); code != 0 {
-		finishSaving() // if a cap has cut the command short, its retry continues from here
+		finishSaving() // the next launch for the issue continues from here
 		return code
 	}
 
