@@ -66,5 +66,6 @@ func (t *Turn) endSession(ctx context.Context, session runner.Session, reply run
 
 // suspends reports whether a reply has the form of a suspended turn's.
 func suspends(r runner.Reply) bool {
-	return bytes.HasPrefix(r.JSON, bytes.TrimSuffix(job.Reply(""), []byte(`"}`)))
+	id, begins := bytes.CutPrefix(r.JSON, bytes.TrimSuffix(job.Reply(""), []byte(`"}`)))
+	return begins && bytes.Count(id, []byte(`"`)) == 1 // an agent's own reply may name a job first, too
 }

@@ -110,3 +110,35 @@ func TestALaunchWithoutARequestCostsNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestLaunchesOfAllSeatsHoldTheirParts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := startWith(t, `
+company: {name: Acme, budget: {tokens: {day: 1200}}}
+roles:
+  - {handle: desk, concurrency: 2, runner: {sandbox: {}}, network: none, sandbox: {command: [a], model_provider: openai}}
+  - {handle: dev, runner: {sandbox: {}}, network: none, sandbox: {command: [a], model_provider: openai}}
+`)
+		expect := func(seat, id string, used, upto int64, full bool) {
+			t.Helper()
+			count := budget.Count{Settled: events.Usage{Input: used}, Version: int(used)}
+			_ = m.LaunchPolled(t.Context(), seat, id, "", count)
+
+			part, err := m.LaunchPart(t.Context(), seat, id, count.Settled)
+			if err != nil || part.Upto[budget.Tokens] != upto || part.Full != full {
+				t.Errorf("after %d, %s got %+v, %v; want %d, %t", used, id, part, err, upto, full)
+			}
+		}
+
+		expect("desk", "a", 0, 300, false)
+		expect("desk", "b", 0, 300, false)
+		expect("dev", "c", 0, 600, false)
+		expect("dev", "c", 600, 600, false) // the others may have spent the rest
+
+		m.LaunchOver("a")
+		m.LaunchOver("b")
+		expect("dev", "c", 600, 900, false)
+		expect("dev", "c", 1199, 1200, false)
+		expect("dev", "c", 1200, 1200, true)
+	})
+}

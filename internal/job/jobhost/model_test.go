@@ -58,7 +58,8 @@ func TestProxiedLaunchIsChargedHoweverItEnds(t *testing.T) {
 				for _, record := range r.History(events.StreamUsage) {
 					ledger.Apply(record.Event, time.Now())
 				}
-				if used := ledger.Used("dev", budget.Month, time.Now()); used.Input != c.tokens || used.Unreported != c.unreported {
+				const suspendedWithoutCharge = 1 // the turn that began the job
+				if used := ledger.Used("dev", budget.Month, time.Now()); used.Input != c.tokens || used.Unreported != c.unreported+suspendedWithoutCharge {
 					r.t.Errorf("charged %+v", used)
 				}
 			})
