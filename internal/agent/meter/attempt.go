@@ -137,7 +137,8 @@ func (a *Attempt) change(f func()) {
 	before := a.record
 	f()
 	a.record.Total = a.tally.Total()
-	if a.record.Total.Turns = a.turns; a.open || a.gap || a.trusted {
+	a.record.Total.Turns = a.turns
+	if a.open || a.gap || a.trusted {
 		a.record.Total.Unreported = 1 // which stands if the node dies
 	}
 	if a.record.Total == before.Total && a.record.SessionTotal == before.SessionTotal {

@@ -159,12 +159,15 @@ func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.Sa
 // handOver makes the checkpoint of from that of the next launch of j, which would start afresh at now. It may be repeated.
 func (p *placer) handOver(ctx context.Context, from, j job.Record, spec *events.SandboxSpec, now events.JobPush) (job.Checkpoint, error) {
 	own, version, err := p.readCheckpoint(ctx, j)
-	stored := own
-	if err == nil && from.Key != j.Key {
-		stored, _, err = p.readCheckpoint(ctx, from)
-	}
 	if err != nil {
 		return job.Checkpoint{}, fmt.Errorf("%w: %w", errCheckpointUnread, err)
+	}
+
+	stored := own
+	if from.Key != j.Key {
+		if stored, _, err = p.readCheckpoint(ctx, from); err != nil {
+			return job.Checkpoint{}, fmt.Errorf("%w: %w", errCheckpointUnread, err)
+		}
 	}
 
 	next := job.HandOver(from, stored, now)
