@@ -142,3 +142,28 @@ roles:
 		expect("dev", "c", 1200, 1200, true)
 	})
 }
+
+// An agent's turn ends once it has called run_sandbox, so its seat can have more launches than its concurrency.
+func TestLaunchesBeyondTheConcurrencyGetAPart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := startWith(t, `
+company: {name: Acme}
+roles:
+  - {handle: dev, runner: {exec: [a]}, budget: {tokens: {day: 1200}}, network: none, sandbox: {command: [a], model_provider: openai}}
+`)
+		parts := map[string]int64{}
+		for range 2 {
+			for _, id := range []string{"a", "b", "c"} {
+				part, err := m.LaunchPart(t.Context(), "dev", id, events.Usage{})
+				if err != nil {
+					t.Fatal(err)
+				}
+				parts[id] = part.Upto[budget.Tokens]
+			}
+		}
+
+		if parts["a"] != 400 || parts["b"] != 400 || parts["c"] != 400 {
+			t.Errorf("the parts are %v, want 400 each", parts)
+		}
+	})
+}

@@ -39,23 +39,26 @@ func (m *Meter) LaunchOver(id string) {
 	delete(m.launches, id)
 }
 
-// launchRoom is room for the launches of a seat. The caller holds mu.
+// launchRoom is room for a launch of a seat that holds nothing. The caller holds mu.
 func (m *Meter) launchRoom(ledger *budget.Ledger, c company.Company, seat string, now time.Time) budget.Room {
 	role, _ := c.Role(seat)
-	r := budget.Room{Gauges: gaugesOf(ledger, c, seat, now), Concurrency: role.MaxTurns(), Others: make([]budget.Load, 1)}
+	r := budget.Room{Gauges: gaugesOf(ledger, c, seat, now), Others: make([]budget.Load, 1)}
 	for i := range c.Roles {
 		if s := c.Roles[i].Sandbox; s != nil && s.Model != nil {
 			r.Rivals++
 		}
 	}
 
+	running := 1
 	for _, h := range m.launches {
 		load := &r.Others[0]
 		if h.seat == seat {
 			load = &r.Seat
+			running++
 		}
 		load.Held = load.Held.Plus(1, h.cost)
 	}
+	r.Concurrency = max(role.MaxTurns(), running) // it does not limit the launches of run_sandbox
 
 	return r
 }
