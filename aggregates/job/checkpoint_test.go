@@ -88,14 +88,21 @@ func TestOnlyTheIssuesLastRunHandsItsWorkOn(t *testing.T) {
 
 func TestNewerJobsCrowdOutNoKeptCheckpoint(t *testing.T) {
 	began := time.Unix(1000, 0)
-	jobs := []*job.Record{failedOnIssue("kept", began)}
+	cancelled := failedOnIssue("cancelled", began.Add(time.Minute)) // only it says that the kept work is not wanted
+	cancelled.End = events.JobCancelled
+
+	jobs := []*job.Record{failedOnIssue("kept", began), cancelled}
 	for range 200 {
 		jobs = append(jobs, &job.Record{Key: "newer", State: events.JobEnded, Closed: true, Since: began.Add(time.Hour)})
 	}
 
 	for age, want := range map[time.Duration]bool{job.KeepEndedFor: false, job.KeepEndedFor + time.Second: true} {
-		if got := slices.Contains(job.Expired(jobs, began.Add(age)), "kept"); got != want {
+		expired := job.Expired(jobs, began.Add(age))
+		if got := slices.Contains(expired, "kept"); got != want {
 			t.Errorf("after %v, expired is %t", age, got)
+		}
+		if !want && slices.Contains(expired, "cancelled") {
+			t.Errorf("after %v, the later job has gone first", age)
 		}
 	}
 }

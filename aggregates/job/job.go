@@ -332,6 +332,14 @@ func Expired(jobs []*Record, now time.Time) (keys []string) {
 	ended := slices.DeleteFunc(slices.Clone(jobs), func(j *Record) bool { return j.State != events.JobEnded })
 	slices.SortFunc(ended, func(a, b *Record) int { return b.Since.Compare(a.Since) })
 
+	// If a later job of its issue went first, a kept checkpoint would be handed on again. The store for files bounds those.
+	keeping := map[string]bool{}
+	for _, j := range ended {
+		if KeepsCheckpoint(*j) {
+			keeping[j.Conversation] = true
+		}
+	}
+
 	wrong := 0
 	for i, j := range ended {
 		crowded := i >= keepEnded
@@ -339,7 +347,7 @@ func Expired(jobs []*Record, now time.Time) (keys []string) {
 			crowded = wrong >= keepEnded
 			wrong++
 		}
-		crowded = crowded && !KeepsCheckpoint(*j) // the store for files bounds those
+		crowded = crowded && !keeping[j.Conversation]
 		if (crowded || now.Sub(j.Since) > KeepEndedFor) && len(Owed(*j)) == 0 {
 			keys = append(keys, j.Key)
 		}
