@@ -97,7 +97,7 @@ func (f *forgeFleet) beginThree(first int) (tasks []gatedTask) {
 	for i := range 3 {
 		task := gatedTask{name: fmt.Sprintf("task-%02d", first+i)}
 		task.gate = f.trap("^"+task.name, nil)
-		task.issue = f.label(task.name, fmt.Sprintf("run: echo %s >>work; gate %[1]s; echo Did %[1]s.", task.name))
+		task.issue = f.label(task.name, fmt.Sprintf("run: echo %s >work; gate %[1]s; echo Did %[1]s.", task.name))
 		tasks = append(tasks, task)
 	}
 	for _, task := range tasks {
