@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/lib/exitcode"
@@ -90,6 +91,28 @@ func TestNodeStopsWhenMailIsLostUnderIt(t *testing.T) {
 		case <-time.After(f.TTL):
 		}
 		if err := a.Stop(); !errors.Is(err, events.ErrSwapped) || exitcode.CodeOf(err) != exitcode.BadConfig {
+			t.Errorf("it ended with code %d: %v", exitcode.CodeOf(err), err)
+		}
+	})
+}
+
+func TestRemovedSeatsLostMailStopsNoNode(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := cutMail(t)
+		if err := nodetest.Apply(t.Context(), f, events.RosterSeat{Handle: "other"}); err != nil {
+			t.Fatal(err)
+		}
+		a := nodetest.Start(t.Context(), f, "a", func(*nodetest.Node, *node.Given) {})
+		f.Until(func() bool { return len(a.Held()) == 1 })
+
+		retire := operation.RetireMailbox{Handle: "s000", Now: true}
+		if _, err := a.Up().Operator().Operate(t.Context(), operation.Act{Actor: "ops", Reason: "lost"}, retire); err != nil {
+			t.Error(err)
+		}
+
+		f.Advance(10 * time.Minute)
+		if err := a.Stop(); err != nil {
 			t.Errorf("it ended with code %d: %v", exitcode.CodeOf(err), err)
 		}
 	})

@@ -95,7 +95,7 @@ func (n *Node) join(ctx context.Context) (err error) {
 	n.mail = broker.NewMailboxes(n.Store)
 	n.mail.Wakes = n.Wakes
 	n.foreign = newForeign(n.Log)
-	n.cursors = n.cursorsOf(n.shell)
+	n.cursors = n.cursorsOf(n.shell, n.mail)
 	n.roster = n.newRoster()
 	n.roster.KeepApplied = n.Config.Company.KeepApplied
 	if err := insist(ctx, func(ctx context.Context) error { return n.roster.Start(ctx, n.Company) }); err != nil {
@@ -111,8 +111,8 @@ func (n *Node) join(ctx context.Context) (err error) {
 }
 
 // cursorsOf returns a shell's side of the mailboxes, which logs what it finds.
-func (n *Node) cursorsOf(shell *commands.Shell) *commands.Cursors {
-	cursors := shell.Cursors(n.mail)
+func (n *Node) cursorsOf(shell *commands.Shell, mail commands.MailIdentity) *commands.Cursors {
+	cursors := shell.Cursors(mail)
 	cursors.Replaced = n.foreign.replaced
 	cursors.Unanswered = func(seat, asker string, why error) {
 		n.Log.Warn("question_not_answered", "seat", seat, "asker", asker, "err", why)

@@ -110,7 +110,7 @@ func (n *Node) expireAsks(ctx context.Context, s asktimeout.Seat, seqs []uint64)
 // expireUnheld parks the questions of a seat that no node runs. It does nothing while a node of an older protocol is alive.
 func (n *Node) expireUnheld(ctx context.Context, handle string, seqs []uint64, reason string) error {
 	err := n.borrow(ctx, handle, events.ReasonAskTimeout, func(ctx context.Context, shell *commands.Shell, lease borrow.Lease) error {
-		cursors := n.cursorsOf(shell)
+		cursors := n.borrowedCursors(shell)
 		boxes, err := cursors.TakeOver(ctx, lease.Tenure)
 		if err != nil {
 			return err

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/lib/exitcode"
 )
 
@@ -40,6 +42,12 @@ func (n *Node) wireLostMail() module {
 	}
 
 	return module{awaitStop: func(ctx context.Context) error { return lostMail(n.mail.AwaitSwap(ctx, patience)) }}
+}
+
+// borrowedCursors is for work on seats that may have left the company. What those have lost keeps no other seat from running,
+// so wireLostMail does not hear of it.
+func (n *Node) borrowedCursors(shell *commands.Shell) *commands.Cursors {
+	return n.cursorsOf(shell, broker.NewMailboxes(n.Store))
 }
 
 // lostMail returns nil for nil.

@@ -24,7 +24,7 @@ func (n *Node) wireRetirement(self events.Incarnation, host *jobhost.Host) modul
 		return nil
 	}
 	mailboxes := duty.NewMailboxes(n.dutyConfig(), n.timings(), duty.MailboxesDeps{
-		Self: self, Leases: shell, Steps: shell, Boxes: n.cursorsOf(shell), Mail: n.mail, Fleet: n.sight(), EndJobs: windUp,
+		Self: self, Leases: shell, Steps: shell, Boxes: n.borrowedCursors(shell), Mail: n.mail, Fleet: n.sight(), EndJobs: windUp,
 		Unseen: n.logClock.UnseenFor, Watched: n.logClock.Watched, Now: n.Now, Log: n.Log,
 	})
 	return module{loops: []task{jobs.Run}, maintain: mailboxes.Tick, operator: func(d *admin.Deps) { d.Retire = mailboxes.Retire }}
