@@ -17,7 +17,7 @@ func (c *cli) serverCommand() *cobra.Command {
 		Short: "remove a dead server from the event log's cluster",
 		Long: `Takes a dead server's vote away and moves its replicas to the replacement, which must be
 running. Afterwards update stream.cluster.routes on the other servers, and wipe the old disk:
-a server started from it could rejoin. It needs a token with the role admin.
+it has a copy of the event log. It needs a token with the role admin.
 
 Refusals: UNKNOWN_SERVER, SERVER_ONLINE, TOO_FEW_SERVERS (start the replacement first),
 NO_QUORUM (restore a backup instead), NOT_EMBEDDED (ask a node that hosts a server).`,

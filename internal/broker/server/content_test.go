@@ -137,6 +137,7 @@ func storeAnyContent(t *testing.T, b *natstest.Brokers, random *rand.Rand) {
 	// NATS writes the end of the headers anew only for a sender without the secret.
 	for i := range b.Len() {
 		stranger := dialRaw(t, b.Server(i).ClientURL())
+		stranger.publish(adasInbox, []byte("N{}"), 1) // anyContent avoids this length
 		node := dialRaw(t, b.Server(i).NodeURL())
 		for range messages / 3 / b.Len() {
 			content, headers := anyContent(random, records)
