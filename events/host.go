@@ -73,7 +73,7 @@ const (
 	SkipBrokeOutside SkipReason = "broke_after_acting"
 	SkipPanicked     SkipReason = "panicked"
 	SkipParked       SkipReason = "parked"   // it is in DEAD
-	SkipOutdated     SkipReason = "outdated" // its task has been closed or reassigned since, or its schedule removed
+	SkipOutdated     SkipReason = "outdated" // its task has been closed or reassigned since, or its schedule removed or redirected
 )
 
 // MailboxRegistered: the seat's mailbox exists from here on (U1, R2).

@@ -53,11 +53,14 @@ func Retry(c company.Company, m events.Mail) (data json.RawMessage, outdated str
 	}
 
 	s, found := c.Schedule(m.Handle, name)
-	if !found {
+	switch {
+	case !found:
 		return m.Data, "its schedule was removed"
+	case company.ReplyAddress(s.PostTo) != m.Baggage.ReplyTo: // what the new data brings is not for the old readers
+		return m.Data, "the post_to of its schedule has changed"
+	default:
+		return s.Data, ""
 	}
-
-	return s.Data, ""
 }
 
 func mailID(name string, due time.Time) string {

@@ -25,7 +25,10 @@ func TestARetryFollowsItsSchedule(t *testing.T) {
 		"its seat was removed":     {mail: events.Mail{Handle: "b", ID: "schedule:gone" + due}, data: "1"},
 		"a person has run it":      {mail: events.Mail{Handle: "a", ID: "schedule:gone:now"}, data: "1"},
 		"a caller chose the id":    {mail: events.Mail{Handle: "a", ID: "schedule:gone" + due, Actor: "shop"}, data: "1"},
-		"other mail":               {mail: events.Mail{Handle: "a", ID: "order-7"}, data: "1"},
+		"it posted elsewhere": {
+			mail: events.Mail{Handle: "a", ID: "schedule:kept" + due, Baggage: events.Baggage{ReplyTo: "slack:C1"}}, data: "1", skipped: true,
+		},
+		"other mail": {mail: events.Mail{Handle: "a", ID: "order-7"}, data: "1"},
 	} {
 		want.mail.Data = []byte("1")
 		if data, why := schedule.Retry(c, want.mail); string(data) != want.data || (why != "") != want.skipped {
