@@ -101,9 +101,11 @@ func (p *Plan) Open() []OpenWork {
 func (p *Plan) outlived() bool { return p.StoppedAt.After(p.TakenAt) }
 
 // parks reports whether the old fleet may have done the work, and nothing would keep it from being repeated. The archive does that for
-// calls, if the backup has a place for them. It does not know what a coding agent has done for an issue.
+// calls, if it is whole, reaches the backup, and the backup has a place for them. It does not know what a coding agent has done for an issue.
 func (p *Plan) parks(w openWork) bool {
-	knowsCalls := p.file.Sequel != nil && p.file.Header.Backup.Level >= level.Three
+	q := p.file.Sequel
+	knowsCalls := q != nil && len(q.Damages) == 0 && !q.Through.Before(p.TakenAt) && p.file.Header.Backup.Level >= level.Three
+
 	return w.goesOn && p.outlived() && (!knowsCalls || strings.HasPrefix(w.replyTo, "repository:"))
 }
 

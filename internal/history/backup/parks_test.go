@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/history/archive"
 	"github.com/seat-tenure/tenure/internal/history/backup"
 )
 
@@ -173,6 +174,44 @@ func TestTheArchiveDoesNotVouchForWorkOnIssues(t *testing.T) {
 		_, open := f.restoreLater(must(f.readArchive(file, target)), file, nil)
 		if want := []backup.OpenWork{{Seat: "ping", Mail: "order"}, {Seat: "ping", Mail: "label", Parked: true}}; !slices.Equal(open, want) {
 			f.t.Errorf("it lists %v, want %v", open, want)
+		}
+	})
+}
+
+func TestAnArchiveThatLacksCallsVouchesForNothing(t *testing.T) {
+	bubble(t, func(f *fleet) {
+		f.start("a", withShop, new(shop).connect)
+		f.stop()
+		f.send("ping", "order", "{}")
+		target := f.newArchive()
+		f.archiveTo(target)
+		f.Advance(time.Hour)
+		file := f.backup()
+		short := must(f.readArchive(file, target))
+
+		f.archiveTo(target)
+		damaged := must(f.readArchive(file, target))
+		damaged.Sequel.Damages = []*archive.Damage{{}}
+
+		for name, v := range map[string]*backup.File{"ends before the backup": short, "is damaged": damaged} {
+			if _, open := f.restoreLater(v, file, nil); len(open) != 1 || !open[0].Parked {
+				f.t.Errorf("with an archive that %s, it lists %v", name, open)
+			}
+		}
+	})
+}
+
+func TestOnlyWaitsThatBeganAfterTheRestoreLapse(t *testing.T) {
+	bubble(t, func(f *fleet) {
+		f.start("a", strings.Replace(withApproval, "approve: [send]", "approve: [send], decide_within: 1m", 1))
+		before := f.requestApproval("before")
+		file := f.backup()
+
+		g, _ := f.restoreLater(verified(file), file, nil)
+		g.start("b", "")
+		g.await("clerk", g.requestApproval("after")+".finished")
+		if j := g.newestOf("clerk", before); j.State != events.JobWaiting {
+			f.t.Errorf("the restored job is %s: %s", j.State, j.Why)
 		}
 	})
 }

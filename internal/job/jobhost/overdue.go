@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -34,7 +35,7 @@ func (s *seat) lapseAll(ctx context.Context) {
 	defer cancel()
 	role, _ := s.Company().Role(s.handle())
 	for _, j := range s.jobs() {
-		if job.Overdue(*j, limitOf(role, *j), utcNow()) && s.lapse(ctx, j.Key) != nil {
+		if job.Overdue(*j, s.limitOf(role, *j), utcNow()) && s.lapse(ctx, j.Key) != nil {
 			return // the next round tries again
 		}
 	}
@@ -44,16 +45,20 @@ func (s *seat) lapseAll(ctx context.Context) {
 func (s *seat) lapse(ctx context.Context, key string) error {
 	role, _ := s.Company().Role(s.handle())
 	_, err := s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
-		now, limit := utcNow(), limitOf(role, j)
+		now, limit := utcNow(), s.limitOf(role, j)
 		return job.Lapse(j, strictyaml.ShortDuration(limit), now), job.Overdue(j, limit, now), nil
 	})
 	return err
 }
 
 // limitOf returns for how long j may wait for a person; 0 is for ever.
-func limitOf(role company.Role, j job.Record) time.Duration {
-	if j.Taking != nil {
+func (s *seat) limitOf(role company.Role, j job.Record) time.Duration {
+	switch {
+	case j.Since.Before(broker.RestorationOf(s.Store).LostUntil): // the lost fleet may have ended this wait, and resumed the agent
+		return 0
+	case j.Taking != nil:
 		return role.EscalateWithinOrDefault()
+	default:
+		return role.DecideWithin
 	}
-	return role.DecideWithin
 }
