@@ -22,7 +22,7 @@ func CustomerOf(m events.Mail, at time.Time) Customer {
 }
 
 // Newest returns the newest of several sightings of a conversation's customer that has a reply address, or else the first that
-// has a chain, by which an erasure finds her. A person's reply has no sender, so that and the name come from the others.
+// has a chain, by which an erasure finds her. A person's reply has no sender, so that, its scope and the name come from the others.
 func Newest(all []Customer) (c Customer) {
 	for _, other := range all {
 		hasAddress := c.Baggage.ReplyTo != ""
@@ -33,6 +33,7 @@ func Newest(all []Customer) (c Customer) {
 	for _, other := range all {
 		if c.Sender == "" && other.Baggage.Chain == c.Baggage.Chain {
 			c.Sender = other.Sender
+			c.Baggage.Scope = cmp.Or(c.Baggage.Scope, other.Baggage.Scope)
 		}
 	}
 	for _, other := range all {

@@ -29,7 +29,8 @@ func (s *seat) customerOf(ctx context.Context, in job.Intervention) (_ job.Custo
 		}
 		all = append(all, c)
 	}
-	for i, e := range s.Turns.Episodes(s.handle(), in.Conversation) {
+	episodes := s.Turns.Episodes(s.handle(), in.Conversation)
+	for i, e := range episodes {
 		b := events.Baggage{Scope: e.Origin.Scope, ReplyTo: e.ReplyTo, ReplyFor: e.ReplyFor, Chain: cmp.Or(e.Chains...)}
 		if b.ReplyTo == "" && i < maxOldTurns {
 			var err error
@@ -38,15 +39,43 @@ func (s *seat) customerOf(ctx context.Context, in job.Intervention) (_ job.Custo
 			}
 		}
 
-		c := job.Customer{Sender: cmp.Or(e.People...), Baggage: b, At: e.Began}
-		if _, isRole := s.Company().Role(c.Sender); c.Sender != "" && !isRole { // like a job, a turn may name a program that writes for many
-			like := job.Record{Handle: s.handle(), Sender: c.Sender, Conversation: in.Conversation, Baggage: b}
-			like.Mail = []events.JobMail{{EventIDs: e.EventIDs}}
-			c.Baggage = s.withScope(like).Baggage
+		c, err := s.writerOf(ctx, e, b, episodes[i+1:])
+		if err != nil {
+			return c, false, err
 		}
 		all = append(all, c)
 	}
 	return s.scoped(job.Newest(all), in.Conversation), len(all) > 0, nil
+}
+
+// writerOf returns who wrote the mail of a turn, with the scope of that mail. Like a job, a turn has a plain word for a sender, for
+// a colleague and for a program that writes for many customers.
+func (s *seat) writerOf(ctx context.Context, e events.EpisodeRecorded, b events.Baggage, earlier []events.EpisodeRecorded) (job.Customer, error) {
+	c := job.Customer{Sender: cmp.Or(e.People...), Baggage: b, At: e.Began}
+	if c.Sender == "" || b.Scope != "" {
+		return c, nil
+	}
+
+	if _, isRole := s.Company().Role(c.Sender); isRole {
+		if slices.ContainsFunc(earlier, func(other events.EpisodeRecorded) bool { return slices.Contains(other.Chains, b.Chain) }) {
+			c.Sender = "" // a colleague's answer is for whoever began the chain
+
+			return c, nil
+		}
+
+		id := cmp.Or(e.EventIDs...)
+		done, _, err := s.Worker.Ledger.Completed(ctx, s.handle(), id)
+		if err != nil {
+			return c, err
+		}
+		b.Shared = done.Origins[id].Sender == c.Sender
+	}
+
+	like := job.Record{Handle: s.handle(), Sender: c.Sender, Conversation: e.Conversation, Baggage: b}
+	like.Mail = []events.JobMail{{EventIDs: e.EventIDs}}
+	c.Baggage = s.withScope(like).Baggage
+
+	return c, nil
 }
 
 // scoped gives a customer the scope of memory that her mail would get in a turn.

@@ -2,8 +2,10 @@ package jobhost_test
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
@@ -182,5 +184,39 @@ func TestAPersonWhoTakesAProgramsConversationFromBeforeTheUpgradeKeepsItApart(t 
 			}
 			r.t.Errorf("after %s, no taking has the conversation's scope: %+v", plan, r.jobs())
 		})
+	}
+}
+
+func TestAPersonWhoTakesAConversationSharesItOnlyIfARoleBeganIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		mail  events.Mail
+		scope string
+	}{
+		"a customer":                  {events.Mail{Sender: "chat:ann"}, "sender:chat:ann"},
+		"a program":                   {events.Mail{Source: "webshop"}, "conversation:c"},
+		"a program named like a role": {events.Mail{Source: "bank"}, "mail:1"},
+		"a person of the company":     {events.Mail{Sender: "bob"}, ""},
+	} {
+		for lastTurn, plan := range map[string]string{"its mail": sayDone, "a colleague's answer": callAskBank} {
+			t.Run(name+"/"+lastTurn, func(t *testing.T) {
+				withSharedRig(t, func(r *rig) {
+					c.mail.ID, c.mail.Conversation = "1", "c"
+					r.asRelease060()
+					r.request(c.mail, plan)
+					if plan == callAskBank {
+						r.Advance(time.Second) // turns are ordered by time
+						r.answerDev()
+					}
+					r.apply(rigCompany)
+					r.takeOver()
+
+					r.must(r.intervene(job.Intervention{Verb: job.Take, Conversation: "c", Customer: &job.Customer{}}))
+					jobs := r.jobs()
+					if at := slices.IndexFunc(jobs, job.Taken); at < 0 || jobs[at].Baggage.Scope != c.scope {
+						t.Errorf("no taking has the scope %q: %+v", c.scope, jobs)
+					}
+				})
+			})
+		}
 	}
 }
