@@ -62,7 +62,7 @@ func DecideParked(s ParkedMail, cmd ParkedCommand) ([]events.Event, error) {
 			return nil, s.decided(cmd.Body.DeadSeq)
 		}
 		if cmd.Clipped {
-			return nil, errcode.New(errcode.Clipped, "the mail parked at %d was lost or too large to be kept whole, so it cannot be sent again; have its sender send it anew, and smaller if it was large", cmd.Body.DeadSeq)
+			return nil, errcode.New(errcode.Clipped, "the mail parked at %d was lost, was too large to be kept whole, or has the id of erased mail, so it cannot be sent again; have its sender send it with a new id, and smaller if it was large", cmd.Body.DeadSeq)
 		}
 		return []events.Event{events.MailReplayed{ParkedBody: cmd.Body}}, nil
 	case ReturnMail:

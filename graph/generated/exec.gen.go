@@ -13245,7 +13245,7 @@ type ParkedMail {
   history: [AttemptsEnded!]!
   "Length of what it says, in bytes."
   bytes: Int!
-  "It was lost, or too large to be kept whole, so it cannot be replayed."
+  "It was lost, was too large to be kept whole, or has the id of erased mail, so it cannot be replayed."
   clipped: Boolean!
   "What an operator did with it; null until then."
   decided: ParkedDecision

@@ -1410,7 +1410,7 @@ type ParkedMail struct {
 	History []*AttemptsEnded `json:"history"`
 	// Length of what it says, in bytes.
 	Bytes int `json:"bytes"`
-	// It was lost, or too large to be kept whole, so it cannot be replayed.
+	// It was lost, was too large to be kept whole, or has the id of erased mail, so it cannot be replayed.
 	Clipped bool `json:"clipped"`
 	// What an operator did with it; null until then.
 	Decided *ParkedDecision `json:"decided"`

@@ -21,7 +21,7 @@ func (c *cli) inboxReplayCommand() *cobra.Command {
 		Long: `Sends parked mail to its seat again, with a new budget of attempts. First correct the sender
 or the agent. Each mail is replayed once, however often you ask, and the seat does not repeat
 work that it has done since. If one of the positions cannot be replayed, none is. --all
-leaves out mail that was lost, or too large to be kept whole.`,
+leaves out mail that was lost, too large to keep whole, or under an erased id.`,
 		Example: "  tenure inbox replay writer 12 14 --reason 'the provider is back'\n  tenure inbox replay writer --all --dry-run",
 		Args:    handleAndPositions("parked", maxAtOnce),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -230,7 +230,7 @@ func whole(cmd *cobra.Command, cl *client.Client, handle string) (positions []st
 		variables["after"] = *more
 	}
 	if clipped > 0 && len(positions) > 0 {
-		cl.Warn(fmt.Sprintf("left out %s, lost or too large to be kept whole: have it sent anew, smaller if it was too large, and drop it", display.Count(clipped, "mail")))
+		cl.Warn(fmt.Sprintf("left out %s that was lost, was too large to be kept whole, or has the id of erased mail: have it sent with a new id, smaller if it was too large, and drop it", display.Count(clipped, "mail")))
 	}
 	slices.Reverse(positions)
 	return positions, nil

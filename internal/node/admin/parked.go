@@ -90,7 +90,7 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 	switch {
 	case err != nil || len(positions) > 0:
 	case clipped > 0:
-		err = errcode.New(errcode.Clipped, "none of the %d parked mail of %s was kept whole: have it sent anew, smaller if it was too large, and drop it", clipped, handle)
+		err = errcode.New(errcode.Clipped, "none of the %d parked mail of %s was kept whole: have it sent with a new id, smaller if it was too large, and drop it", clipped, handle)
 	default:
 		err = errcode.New(errcode.NothingParked, "%s has no parked mail to decide about; `tenure inbox parked %s --decided` lists what was replayed or dropped", handle, handle)
 	}
