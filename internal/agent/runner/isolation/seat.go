@@ -136,9 +136,9 @@ func (s Seat) Confine(p Program) *subprocess.Confinement {
 	}
 	c.Frozen = Frozen(c.Hidden, dirs)
 	dir := workdir()
-	entries, _ := os.ReadDir(dir) // what the node cannot list, its programs cannot either
+	entries, err := os.ReadDir(dir)
 	switch {
-	case p.Published, slices.Contains(here.homes, dir):
+	case err != nil, p.Published, slices.Contains(here.homes, dir):
 		c.Private = append(c.Private, dir)
 	case inAny(dir, dirs):
 		showWorkdir(c, dir, n.private(entries), named)

@@ -188,14 +188,17 @@ func readLogin(path string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, maxLogin))
 }
 
-// writeLogin overwrites a login, which keeps its owner, its mode and its mounts. It is never empty meanwhile.
+// writeLogin overwrites a login with one write, so that a crash leaves it whole. The file keeps its owner, its mode and its mounts.
 func writeLogin(path string, login []byte) error {
 	f, err := openLogin(path, os.O_WRONLY)
 	if err != nil {
 		return err
 	}
 
-	_, err = f.Write(login)
+	info, err := f.Stat()
+	if err == nil {
+		_, err = fmt.Fprintf(f, "%s%*s", login, max(0, int(info.Size())-len(login)), "")
+	}
 
-	return errors.Join(err, f.Truncate(int64(len(login))), f.Sync(), f.Close())
+	return errors.Join(err, f.Sync(), f.Close())
 }

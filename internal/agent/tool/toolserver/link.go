@@ -109,5 +109,9 @@ func (s *server) hangs(ctx context.Context, l *link) bool {
 // customer: such errors reach other customers' turns, the node log and the seat's release, where no erasure finds them.
 func (l *link) endProgram(ctx context.Context) (advice string, err error) {
 	err = l.proc.End(ctx, subprocess.Farewell{Polite: true})
-	return l.proc.Advice() + "; `tenure seat logs` has its stderr", err
+	if advice = l.proc.Advice(); advice != "" {
+		advice = "; a server starts in a folder of its own, so its arguments need whole paths" + advice
+	}
+
+	return advice + "; `tenure seat logs` has its stderr", err
 }
