@@ -32,6 +32,11 @@ func (s *Shell) Park(ctx context.Context, t Tenure, p events.MailParked) error {
 // unsent is the MailSeq of parked mail that was never in MAIL. A record needs one, and no mail is before this.
 const unsent = 1
 
+// WasUnsent reports whether ParkUnsent has written the record with that key and mail id.
+func WasUnsent(key, id string) bool {
+	return key == events.MailParked{MailSeq: unsent, EventID: id}.Key()
+}
+
 // ParkUnsent parks mail instead of sending it, so that it runs only if an operator replays it. Its sender is told
 // nothing. Mail with the same id is parked once.
 func (s *Shell) ParkUnsent(ctx context.Context, t Tenure, m events.Mail, reason string) error {

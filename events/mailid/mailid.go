@@ -39,11 +39,16 @@ type Owner struct {
 	Content string
 	// Exact says that the mail is a repeat only of mail with the same Content.
 	Exact bool
+	// Restored is that of the mail.
+	Restored bool
 }
 
 // Of returns the owner of m.
 func Of(m events.Mail) Owner {
-	return Owner{Sender: m.Sender, Conversation: m.Conversation, Source: m.Origin().Source, Content: ContentOf(m.Data, m.Attachments), Exact: exact(m)}
+	return Owner{
+		Sender: m.Sender, Conversation: m.Conversation, Source: m.Origin().Source,
+		Content: ContentOf(m.Data, m.Attachments), Exact: exact(m), Restored: m.Restored,
+	}
 }
 
 // exact reports whether m came from the API, a web chat or NATS. All other mail is written by a node, for a webhook, a

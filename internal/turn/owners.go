@@ -55,6 +55,9 @@ func (b *mailbox) splitContested(ctx context.Context, found batch, all []trigger
 		case err != nil:
 			b.logOwnerUnread(t, err)
 			return nil, nil, err
+		case why == whyRestored:
+			t.mail.Restored = true
+			own = append(own, t)
 		case why != "":
 			foreign = append(foreign, clash{trigger: t, why: why})
 		default:
@@ -118,13 +121,16 @@ func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, clashes 
 }
 
 // contested returns why a trigger is to be parked if its id belongs to other mail that has no completion: that waits,
-// runs, is kept for a person, or is parked.
+// runs, is kept for a person, or is parked. It returns whyRestored for a repeat of mail that a restore has parked.
 func (b *mailbox) contested(ctx context.Context, found batch, t trigger) (why string, _ error) {
 	if !mailid.Chosen(t.mail) {
 		return "", nil
 	}
 
 	e, err := b.places(found, t).Read(ctx)
+	if err == nil && e.Parked == mailid.Unproven {
+		return whyRestored, nil
+	}
 	if err != nil || e.Refusal() == "" { // skipCompleted asks the ledger about the rest
 		return "", err
 	}
@@ -184,8 +190,11 @@ func (b *mailbox) places(found batch, t trigger) idowner.Places {
 				return mailid.Free, nil
 			}
 			first, parked, err := w.Hooks.ParkedOwner(ctx, t.mail.Handle, b.m.Tenure.Epoch, t.mail.ID, t.seq)
+			if v := own.Against(first, parked); v != mailid.Own || !first.Restored {
+				return v, err
+			}
 
-			return own.Against(first, parked), err
+			return mailid.Unproven, err // its completion may be lost
 		},
 		Waiting: func(ctx context.Context) (mailid.Verdict, error) { return b.firstWaiting(ctx, found, t) },
 	}

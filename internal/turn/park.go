@@ -3,6 +3,7 @@ package turn
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -33,7 +34,7 @@ func (w *Worker) park(ctx context.Context, b *mailbox, msg events.Message, mail 
 func (w *Worker) announceParked(ctx context.Context, m *commands.Mailbox, p events.MailParked) {
 	w.parked()
 	w.Log.Error(logParked, keySeat, p.Handle, keyEpoch, p.Epoch, "mail_seq", p.MailSeq, "event", p.EventID,
-		"do", "tenure inbox parked "+p.Handle+" says why; mend what sent it or what runs it, then replay or drop it")
+		"do", "tenure inbox parked "+p.Handle+" says why; replay it once that is settled, or drop it")
 	if p.EventID != "" {
 		w.report(ctx, m, p.EventID, events.SkipParked, "") // the parked mail says why
 	}
@@ -56,7 +57,11 @@ func (b *mailbox) parkRestored(ctx context.Context, found batch, all []trigger, 
 			continue
 		}
 
-		p, v := w.setAside(ctx, b.m, found.message(t.seq), events.Mail{ID: t.mail.ID}, whyRestored) // without its questions
+		msg := found.message(t.seq)
+		msg.Header = maps.Clone(msg.Header)
+		msg.Header.Set(events.HeaderRestored, "true") // a repeat lacks it, and may outlast the first
+
+		p, v := w.setAside(ctx, b.m, msg, events.Mail{ID: t.mail.ID}, whyRestored) // without its questions
 		if v == acked {
 			w.announceParked(ctx, b.m, p)
 			v = w.record(ctx, b.m, commands.Settlement{Ack: []uint64{t.seq}, Seen: upTo(t.seq, slices.Clone(read))}, acked)

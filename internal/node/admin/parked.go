@@ -1,11 +1,14 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
@@ -57,7 +60,7 @@ func (o *Operator) dropParked(ctx context.Context, op operation.DropParked, by o
 }
 
 // undecided lists a seat's parked mail that can be sent again and has not been replayed or
-// dropped, the oldest first, as many as one mutation takes. It skips mail that was too large
+// dropped, in the order in which it arrived, as many as one mutation takes. It skips mail that was too large
 // to be kept whole, and mail that the log has dropped by age since: either would have the others
 // refused too.
 func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, error) {
@@ -65,7 +68,7 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 	if err != nil {
 		return nil, err
 	}
-	var positions []uint64
+	var whole []projections.Parked
 	clipped := 0
 	err = o.Views.View(func(r projections.View) error {
 		for before := uint64(0); ; {
@@ -79,7 +82,7 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 				case p.Clipped:
 					clipped++
 				default:
-					positions = append(positions, p.Position)
+					whole = append(whole, p)
 				}
 			}
 			if !page.More {
@@ -88,14 +91,31 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 		}
 	})
 	switch {
-	case err != nil || len(positions) > 0:
+	case err != nil || len(whole) > 0:
 	case clipped > 0:
 		err = errcode.New(errcode.Clipped, "none of the %d parked mail of %s was kept whole: have it sent with a new id, smaller if it was too large, and drop it", clipped, handle)
 	default:
 		err = errcode.New(errcode.NothingParked, "%s has no parked mail to decide about; `tenure inbox parked %s --decided` lists what was replayed or dropped", handle, handle)
 	}
-	slices.Reverse(positions)
-	return positions[:min(len(positions), graph.MaxDecided)], err
+
+	slices.SortFunc(whole, func(a, b projections.Parked) int {
+		return cmp.Or(cmp.Compare(arrival(a), arrival(b)), cmp.Compare(a.Position, b.Position))
+	})
+	var positions []uint64
+	for _, p := range whole[:min(len(whole), graph.MaxDecided)] {
+		positions = append(positions, p.Position)
+	}
+
+	return positions, err
+}
+
+// arrival orders parked mail. What a channel has parked at a restore came after all that was in the inbox.
+func arrival(p projections.Parked) uint64 {
+	if commands.WasUnsent(p.Key, p.EventID) {
+		return math.MaxUint64
+	}
+
+	return p.MailSeq
 }
 
 // decideParked first tries do on every record, so that a refusal has changed nothing, and then
