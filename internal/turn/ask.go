@@ -142,6 +142,9 @@ func (a *asking) AwaitsJob() bool { return a.jobs != nil && a.jobs.Suspended() !
 // ExpectModel implements runner.Calls.
 func (a *asking) ExpectModel() { a.fenced.turn.Rewords = true }
 
+// ListedTools implements runner.Calls.
+func (a *asking) ListedTools() { a.fenced.turn.ListedTools = true }
+
 // Acted implements runner.Calls.
 func (a *asking) Acted() { a.acted.Store(true) }
 

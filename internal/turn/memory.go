@@ -54,6 +54,10 @@ type Turn struct {
 	Asked     string           // the id of the question that it ended with; "" for none
 	// Open has the calls that were open when the work was suspended; see tool.Earlier.
 	Open []tool.Past
+	// Rerun, if not nil, is what the agent gets in place of the job's result.
+	Rerun *runner.Rerun
+	// ListedTools says that its program has asked for the tools, and so has a model that reads a job's result.
+	ListedTools bool
 	// AlsoAnswered has the second keys of the chat messages that its reply answers too (K2).
 	AlsoAnswered []string
 

@@ -89,6 +89,19 @@ func unstepped(before []tool.Past, taken []events.TurnStep) []tool.Past {
 	return left
 }
 
+// request returns what the agent is given.
+func (t *Turn) request(taken []events.TurnStep) runner.Request {
+	req := t.Request
+	req.Before = unstepped(t.Before, taken)
+	if r := t.Rerun; r != nil {
+		req.WorkKey, req.Events, req.Resume = r.WorkKey, r.Events, r.Resume
+		req.Attempt += r.Attempt
+		req.Before = slices.DeleteFunc(t.repeatable(taken), func(p tool.Past) bool { return p.Outcome == events.CallRefused })
+	}
+
+	return req
+}
+
 // repeatable returns the calls that the attempt might repeat. A model takes over those whose results it has read in its steps.
 func (t *Turn) repeatable(taken []events.TurnStep) []tool.Past {
 	read := slices.DeleteFunc(slices.Clone(taken), func(s events.TurnStep) bool { return s.Outcome == string(events.CallUnknown) })

@@ -269,9 +269,9 @@ func (w *Worker) callsOf(a *attempt, t *Turn, before []tool.Past) (*fencedCalls,
 
 // invoke runs the agent. If it asks a seat or for a job, the reply says so, whatever the agent does afterwards.
 func (w *Worker) invoke(ctx context.Context, a *attempt) (reply runner.Reply, err error) {
-	t, req := a.turn, a.turn.Request
+	t := a.turn
 	taken := w.resume(ctx, a)
-	req.Before = unstepped(t.Before, taken)
+	req := t.request(taken)
 	fenced, err := w.callsOf(a, t, t.repeatable(taken))
 	if err != nil {
 		return runner.Reply{}, err

@@ -31,6 +31,8 @@ type Calls interface {
 	// ExpectModel says that a model chooses the attempt's calls, so that a request for an open job joins that job. No call may
 	// be under way.
 	ExpectModel()
+	// ListedTools says that a program has asked for the tools, as it does for a model. No call may be under way.
+	ListedTools()
 	// Acted says that the agent may have acted outside with a tool of its own, such as its shell. The attempt then counts as
 	// one of a runner with acts_outside.
 	Acted()

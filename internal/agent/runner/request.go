@@ -87,6 +87,15 @@ type Resume struct {
 	Messages json.RawMessage `json:"-"`
 }
 
+// Rerun is what a program was given in a turn that suspended only because a call may have been a repeat. The program has
+// not asked for a job, and would take its result for mail. So it gets that turn again, as after a crash.
+type Rerun struct {
+	WorkKey string         `json:"work_key"` // its calls may have that as an argument
+	Attempt int            `json:"attempt"`
+	Events  []TriggerEvent `json:"events"`
+	Resume  *Resume        `json:"resume,omitempty"`
+}
+
 // Briefing is what the turn line says about the circumstances of an attempt. It changes from turn to turn, so it is
 // kept out of a model's instructions, which endpoints cache.
 type Briefing struct {

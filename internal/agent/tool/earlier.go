@@ -13,6 +13,10 @@ import (
 // no model is offered it.
 const NameConfirm = "confirm_call"
 
+// maxDenials is how often people are asked about the possible repeats of one tool, and say no or nothing. An agent that
+// never reads why, and always finds new words, would have them asked for ever.
+const maxDenials = 10
+
 type confirmed struct{}
 
 // Confirmed returns the context of a call that comes through NameConfirm.
@@ -94,7 +98,13 @@ func (e *Earlier) match(ctx context.Context, t Tool, same string) (Match, int) {
 		return Match{}, find(Past.open)
 	}
 
-	return Match{Open: slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return p.Tool != t.Name || !p.open() })}, -1
+	denied := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return p.Tool != t.Name || p.Outcome != events.CallRefused })
+	open := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return p.Tool != t.Name || !p.open() })
+	if len(open) > 0 && len(denied) >= maxDenials {
+		return Match{Denied: &denied[len(denied)-1]}, -1
+	}
+
+	return Match{Open: open}, -1
 }
 
 // Made answers a call that a rule now stops, or that now needs approval, if the agent made it before. Otherwise it would be

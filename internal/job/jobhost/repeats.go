@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -21,13 +22,18 @@ const maxOpenValues = 1 << 20
 
 // keepOpen returns what the turn that continues the work must know, so that it repeats no call.
 //
-// An agent need not expect the approval of a possible repeat. Unless the node keeps its conversation, it may then begin
-// anew, as after a crash. So all calls of its work are open again, and not only those that it has yet to repeat.
+// An agent need not expect the approval of a possible repeat. Unless the node keeps its conversation, it then begins
+// anew, as after a crash: a program its turn, and a model perhaps its whole work. So all those calls are open again, and
+// not only the ones that it has yet to repeat.
 func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 	r.Doubted = a.doubt.Only
 	r.Anew = r.Doubted && e.Reply.Messages == nil
 	calls := e.Open
-	if r.Anew {
+	switch {
+	case r.Anew && !a.turn.Rewords && !a.turn.ListedTools:
+		r.Rerun = a.rerun()
+		calls = slices.Concat(e.Closed, calls)
+	case r.Anew:
 		calls = slices.Concat(a.callsOfEarlierTurns(), e.Closed, calls)
 	}
 
@@ -49,6 +55,19 @@ func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 	}
 
 	return r
+}
+
+// rerun returns what the agent was given in this turn.
+func (a *attempt) rerun() *runner.Rerun {
+	t := a.turn
+	if t.Rerun == nil {
+		return &runner.Rerun{WorkKey: t.WorkKey, Attempt: t.Attempt, Events: t.Events, Resume: t.Resume}
+	}
+
+	r := *t.Rerun
+	r.Attempt += t.Attempt
+
+	return &r
 }
 
 // callsOfEarlierTurns returns the calls that the work made before it last paused, unless they have been open since.

@@ -187,6 +187,9 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 		}
 		a.turn.Open = reopen(a.repeats, a.get(key), args, value)
 	}
+	if len(a.later.Events) == 0 { // only the job's result has the mail that joined
+		a.turn.Rerun = a.repeats.Rerun
+	}
 
 	a.turn.Events[0].Attachments = a.laterFiles(a.get(key))
 	a.turn.Events[0].Data, err = a.outcome(ctx, a.get(key))

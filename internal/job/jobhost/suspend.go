@@ -151,6 +151,9 @@ func (a *attempt) save(e turn.TurnEnd) (s jobstore.Context) {
 	s.Events = t.Events
 	if r := t.Resume; r != nil {
 		s.Events, s.Calls, s.Results = r.Events, r.Calls, newest(slices.Concat(r.Results, t.Events))
+		if t.Rerun != nil { // the agent has not read this result
+			s.Results = r.Results
+		}
 		if e.Reply.JSON == nil && a.due != nil && a.due.j.Tool == tool.NameAsk { // the approved question ended the turn
 			e.Reply.JSON = r.State
 			if e.Reply.Messages == nil {

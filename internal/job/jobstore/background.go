@@ -24,6 +24,8 @@ type Repeats struct {
 	Requested string     `json:"requested,omitempty"` // the tool.SameCall of the call that waits for approval
 	Doubted   bool       `json:"doubted,omitempty"`   // that call waits only because it may be a repeat
 	Anew      bool       `json:"anew,omitempty"`      // the agent may begin its work anew
+
+	Rerun *runner.Rerun `json:"rerun,omitempty"` // nil if the agent is to read the job's result
 }
 
 // OpenCall is the stored form of an open call.

@@ -31,6 +31,7 @@ func (c *programCalls) answer(ctx context.Context, run string, l Line) (result [
 	var value json.RawMessage
 	switch {
 	case l.Tool == nameListTools:
+		c.ListedTools()
 		value, err = listTools(c.tools)
 	case l.Tool == nameFetchAttachment && c.files != nil:
 		value, err = c.files.fetch(ctx, l.Args)

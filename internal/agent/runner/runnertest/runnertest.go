@@ -41,6 +41,9 @@ func (Calls) AwaitsJob() bool { return false }
 // Acted implements runner.Calls.
 func (Calls) Acted() {}
 
+// ListedTools implements runner.Calls.
+func (Calls) ListedTools() {}
+
 // ExpectModel implements runner.Calls.
 func (Calls) ExpectModel() {}
 
