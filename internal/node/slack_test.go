@@ -115,18 +115,16 @@ func TestSlackPostDelaysOnlyItsConversation(t *testing.T) {
 	})
 }
 
-// TestAnsweredInThread: A fails, B answers the thread, and the seat moves. A is skipped, unless a bound kept B's
+// TestAnsweredInThread: B answers the thread, the seat moves, and only then A's event comes. A is skipped, unless a bound kept B's
 // turn from seeing it (K2).
 func TestAnsweredInThread(t *testing.T) {
 	for name, c := range map[string]struct {
 		between int
 		posts   []string
-	}{"shown": {0, []string{"re: B"}}, "dropped": {50, []string{"re: B", "re: fail"}}} {
+	}{"shown": {0, []string{"re: B"}}, "dropped": {50, []string{"re: B", "re: A"}}} {
 		t.Run(name, func(t *testing.T) {
 			atBothDesks(t, func(t *testing.T, d *frontDesk) {
-				a := d.slack.Say(t.Context(), "U1", "C1", "", "fail")
-				d.notify("C1", a, "app_mention")
-				d.Advance(15 * time.Second) // its next attempt is far enough away
+				a := d.slack.Say(t.Context(), "U1", "C1", "", "A")
 				for range c.between {
 					d.slack.Say(t.Context(), "U2", "C1", a.TS, "chatter")
 				}
@@ -134,6 +132,7 @@ func TestAnsweredInThread(t *testing.T) {
 				d.mention("U1", "C1", a.TS, "B")
 				d.notify("C1", late, "app_mention") // new mail, which the holder looks up in its own view
 				d.failOver()
+				d.notify("C1", a, "app_mention")
 				d.Advance(30 * time.Second)
 				d.expectPosts("C1", a.TS, c.posts...)
 				d.expectEmptyInbox()

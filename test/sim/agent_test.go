@@ -35,6 +35,7 @@ func (a agent) Run(ctx context.Context, req runner.Request, calls runner.Calls) 
 	if req.Events[0].Type == events.ReflectionDue {
 		return a.reflect(ctx, req, calls)
 	}
+	calls.ListedTools() // so that it reads each job's result, as a program with a model does
 	if !a.p.dead.Load() {
 		a.knew(req)
 		a.briefed(req)
