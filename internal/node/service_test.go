@@ -153,7 +153,7 @@ func TestAPersonDecidesAboutACallThatMayHaveBeenMade(t *testing.T) {
 				next := d.completion("m").Next
 				d.graphql(`{jobs(states: [WAITING]) {edges {node {marks {kind text}}}}}`, `SAME_CALL_MADE.*the same call at .* unknown`)
 				d.decide(decision + `(id: %q, reason: "I have looked")`)
-				if c := d.completion(next); c.Outcome != want.outcome || c.Attempts != 1 || int64(d.paid.Load()) != want.paid {
+				if c := d.completion(next); c.Outcome != want.outcome || c.Attempts != 1 || d.paid.Load() != want.paid {
 					t.Errorf("%s after %d attempts and %d refunds: %s", c.Outcome, c.Attempts, d.paid.Load(), c.Why)
 				}
 			})
