@@ -65,5 +65,6 @@ func (r Reader) Background(ctx context.Context, j job.Record) (request, reason s
 			return request, m.Content, nil
 		}
 	}
+
 	return request, job.Words(s.State), nil
 }

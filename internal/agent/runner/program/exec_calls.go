@@ -40,6 +40,7 @@ func (c *programCalls) answer(ctx context.Context, run string, l Line) (result [
 	default:
 		value, err = c.Call(ctx, l.ID, l.Tool, l.Args)
 	}
+
 	return encodeResult(run, l.ID, value, err, c.Suspended()), err
 }
 

@@ -126,6 +126,7 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 	if err != nil {
 		panic(fmt.Sprintf("turn: strings and a bool do not encode: %v", err))
 	}
+
 	return append(line, '\n')
 }
 
