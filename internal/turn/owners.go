@@ -190,11 +190,14 @@ func (b *mailbox) places(found batch, t trigger) idowner.Places {
 				return mailid.Free, nil
 			}
 			first, parked, err := w.Hooks.ParkedOwner(ctx, t.mail.Handle, b.m.Tenure.Epoch, t.mail.ID, t.seq)
+			if err != nil {
+				return mailid.Unknown, err
+			}
 			if v := own.Against(first, parked); v != mailid.Own || !first.Restored {
-				return v, err
+				return v, nil
 			}
 
-			return mailid.Unproven, err // its completion may be lost
+			return mailid.Unproven, nil // its completion may be lost
 		},
 		Waiting: func(ctx context.Context) (mailid.Verdict, error) { return b.firstWaiting(ctx, found, t) },
 	}

@@ -45,7 +45,9 @@ func (s *seat) lapseAll(ctx context.Context) {
 func (s *seat) lapse(ctx context.Context, key string) error {
 	role, _ := s.Company().Role(s.handle())
 	_, err := s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
-		now, limit := utcNow(), s.limitOf(role, j)
+		now := utcNow()
+		limit := s.limitOf(role, j)
+
 		return job.Lapse(j, strictyaml.ShortDuration(limit), now), job.Overdue(j, limit, now), nil
 	})
 	return err
