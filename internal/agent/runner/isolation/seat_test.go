@@ -209,6 +209,24 @@ func TestAProgramCannotOpenAPrivateEntryForTheNext(t *testing.T) {
 	}
 }
 
+func TestAWorkingDirectoryThatCannotBeListedStaysHidden(t *testing.T) {
+	if os.Geteuid() == 0 {
+		t.Skip("root can list every folder")
+	}
+
+	dir, _ := subprocess.Resolve(t.TempDir())
+	t.Chdir(dir)
+	if err := os.Chmod(dir, 0o300); err != nil {
+		t.Fatal(err)
+	}
+	defer os.Chmod(dir, 0o700)
+
+	c := nodeWith(nodeconfig.Config{}).Role(company.Role{}).Confine(isolation.Program{Command: []string{"sh"}})
+	if slices.Contains(c.Shown, dir) || !slices.Contains(c.Private, dir) {
+		t.Errorf("it is shown %q, and %q are private", c.Shown, c.Private)
+	}
+}
+
 // The home folder in /etc/passwd is hidden also if HOME is another. Shims on PATH, such as pyenv's, still lead there.
 func TestToolchainsShowInBothHomeFolders(t *testing.T) {
 	shown := isolation.Toolchains("/srv/node", "/srv/node", "/home/ada")
