@@ -77,6 +77,9 @@ type Run struct {
 	Kind   Kind
 	Holder string  // the job that holds the conversation; "" for none
 	Mail   []*Mail // the first, and those that may join its batch; none for a Post
+
+	// Hastened says that the lane was hastened meanwhile. Only the table's caller may read it, and not the run itself.
+	Hastened bool
 }
 
 // Places reports whether the run takes the place of a turn.

@@ -271,12 +271,16 @@ func (t *Table) Refresh(refresh func(*Mail) bool) {
 	}
 }
 
-// Hasten lets due bring the oldest inbox mail of a lane forward, unless the lane has a run.
+// Hasten lets due bring the oldest inbox mail of a lane forward. If the lane has a run, it only notes that there.
 func (t *Table) Hasten(key Key, due func(*Mail) time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	l := t.lanes[key]
-	if l == nil || l.run != nil {
+	if l == nil {
+		return
+	}
+	if l.run != nil {
+		l.run.Hastened = true
 		return
 	}
 
@@ -298,6 +302,9 @@ func (t *Table) HastenAll(now time.Time, due func(*Mail) time.Time) {
 	for _, l := range waiting {
 		if l.after.After(now) {
 			l.after = now
+		}
+		if l.run != nil {
+			l.run.Hastened = true
 		}
 		for _, m := range l.mail {
 			if l.run == nil || !slices.Contains(l.run.Mail, m) {

@@ -13,9 +13,8 @@ import (
 // laneRun is one run of a lane. Its goroutine owns it until it is among the results.
 type laneRun struct {
 	*lane.Run
-	box      *mailbox // see forRun
-	release  []func() // of the limits
-	hastened int      // that of the lanes when it started
+	box     *mailbox // see forRun
+	release []func() // of the limits
 
 	batch   batch
 	v       disposition
@@ -85,7 +84,6 @@ func (l *lanes) prepare(r *laneRun) {
 		from = l.boxOf(r.Mail[0])
 	}
 	r.box = from.forRun(r.Run)
-	r.hastened = l.hastened
 	if len(r.Mail) > 0 {
 		if regular, early := from.early[r.Mail[0].Seq]; early {
 			r.box.early = map[uint64]time.Time{r.Mail[0].Seq: regular}
@@ -225,7 +223,7 @@ func (l *lanes) finish(r *laneRun) {
 		open := l.refresh(m)
 		if open && (r.v == nakked || r.v == aborted) && slices.Contains(tried, m.Seq) {
 			m.Due = l.boxOf(m).retryAt(m.OpenMail, now)
-			if r.hastened != l.hastened { // it has failed under the revision before
+			if r.Hastened { // new mail or a revision came during the attempt
 				m.Due = l.boxOf(m).hasten(m.OpenMail, m.Due)
 			}
 		}

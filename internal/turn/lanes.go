@@ -7,7 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/aggregates/lane"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
@@ -15,9 +17,9 @@ import (
 // holdsFor is how long a busy seat relies on JobsChanged alone.
 const holdsFor = time.Second
 
-// lanes is the mode of a seat whose concurrency is above 1 (docs/design/turns.md). The seat's loop reads its
-// foreground mailboxes ahead into a table, and starts the runs that the table chooses, each in a goroutine of its
-// own.
+// lanes is the mode of a seat whose concurrency is above 1, or that is crowded (docs/design/turns.md). The seat's loop
+// reads its foreground mailboxes ahead into a table, and starts the runs that the table chooses, each in a goroutine of
+// its own.
 type lanes struct {
 	table       lane.Table
 	concurrency atomic.Int64
@@ -37,7 +39,7 @@ type lanes struct {
 	heldBy   map[heldMail]bool // behind which the cursors hold mail
 	recent   recentWork
 	claims   mailid.Claims // of the mail in the table
-	hastened int           // how often all mail was
+	closing  bool          // the seat is to be serial, so nothing more starts
 	cached   int           // bytes of the messages in the table
 	leftover bool          // a run has left processes behind, so nothing starts beside them (H6)
 }
@@ -64,20 +66,41 @@ func (w *Worker) concurrency(handle string) int {
 // fit returns the mode that the seat's role asks for. Lanes end once their runs have.
 func (b *inbox) fit(ctx context.Context) mode {
 	n, l := b.main.worker.concurrency(b.main.seat()), b.lanes.Load()
-	if l == nil && n == 1 {
+	wanted := n > 1 || b.crowded()
+	if l == nil && !wanted {
 		return serial{b}
 	}
 	if l == nil {
 		l = b.openLanes(ctx)
 	}
 	l.concurrency.Store(int64(n))
+	l.closing = !wanted
 	b.lanes.Store(l)
 	l.collect(ctx)
-	if _, running := l.table.Running(); n == 1 && running == 0 && len(l.heldBy) == 0 {
+	if _, running := l.table.Running(); l.closing && running == 0 && len(l.heldBy) == 0 {
 		l.close()
 		return serial{b}
 	}
 	return l
+}
+
+// crowded reports whether a seat that runs one turn at a time needs lanes, which read much further ahead: mail that only waits
+// behind other mail has filled its cursor, and would stop all conversations. It needs them until half of that is gone.
+func (b *inbox) crowded() bool {
+	const half = aggregates.MaxOpenMail / 2
+	open := b.main.progress().open
+	switch {
+	case b.reflection != nil: // its agent is not safe for a turn beside that
+		return false
+	case b.lanes.Load() != nil:
+		return open > half
+	case open < aggregates.MaxOpenMail:
+		return false
+	}
+
+	behind := slices.DeleteFunc(slices.Clone(b.main.cursor().Open), func(o events.OpenMail) bool { return o.RanAt != 0 || o.Run != "" })
+
+	return len(behind) > half
 }
 
 func (b *inbox) openLanes(ctx context.Context) *lanes {
@@ -183,7 +206,9 @@ func (l *lanes) observe(s *loopState, now time.Time) {
 	}
 	g := l.gate()
 	g.Turns = b.narrowed.IsZero()
-	s.Lanes, s.Start, s.Held = true, earlier(l.table.Due(g), b.narrowed), false
+	s.Lanes = true
+	s.Start = earlier(l.table.Due(g), b.narrowed)
+	s.Held = l.concurrency.Load() == 1 // so that no reflection begins
 	for i, box := range b.foreground() {
 		s.Boxes[i] = l.state(box, now)
 	}
@@ -201,7 +226,7 @@ func (l *lanes) busy() bool {
 // gate says what may start now, before the limits are asked.
 func (l *lanes) gate() lane.Gate {
 	b, n := l.inbox, int(l.concurrency.Load())
-	if n == 1 || b.state.Shut || slices.ContainsFunc(b.foreground(), (*mailbox).recovering) { // with 1, the lanes are closing
+	if l.closing || b.state.Shut || slices.ContainsFunc(b.foreground(), (*mailbox).recovering) {
 		return lane.Gate{}
 	}
 	return lane.Gate{Concurrency: n, Mail: !l.leftover && b.gate.admits(), Turns: true}
@@ -214,7 +239,7 @@ func (l *lanes) stale(box *mailbox) (job string, ok bool) {
 	}
 	holding := make(map[string]bool, len(l.holds))
 	for _, job := range l.holds {
-		holding[job] = l.concurrency.Load() > 1 // one turn at a time knows of one job only
+		holding[job] = !l.closing // one turn at a time knows of one job only
 	}
 	for held := range l.heldBy {
 		if held.box == box && !holding[held.job] {

@@ -21,7 +21,7 @@ type loopState struct {
 	Shut       bool      // no mail may be touched: a handoff, or an unproven lease
 	Paused     bool      // by a person
 	WaitUntil  time.Time // a rate limit or a budget allows no turn before
-	Held       bool      // the whole seat, by a job
+	Held       bool      // the whole seat, by a job or by lanes with one place
 	Lanes      bool      // turns run beside the loop, which reads the control mailbox and the inbox into lanes
 	Start      time.Time // with Lanes: when a run can start
 	LastTurn   time.Time // when the last turn ended

@@ -67,7 +67,6 @@ func (b *inbox) hastenAll() {
 	}
 
 	if l := b.lanes.Load(); l != nil {
-		l.hastened++
 		l.table.HastenAll(now, func(m *lane.Mail) time.Time { return sooner(l.boxOf(m), m.OpenMail, m.Due) })
 	}
 	if wait := b.gate.wait.Load(); wait != nil && !wait.Capped && wait.Until.After(now) { // a cap is asked again by itself

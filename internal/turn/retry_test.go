@@ -135,6 +135,46 @@ func TestARevisionReachesAnAttemptThatFailsMeanwhile(t *testing.T) {
 	})
 }
 
+func TestNewMailReachesAnAttemptThatFailsMeanwhile(t *testing.T) {
+	withFailingMail(t, func(w *wide, _ func()) {
+		w.onTurn(func(context.Context, runner.Request, runner.Calls) error {
+			<-time.After(2 * time.Second)
+			return errors.New("no")
+		})
+		w.play("a2 1s")
+
+		w.onTurn(nil)
+		w.play("a3 5s")
+		w.wantInOrder("a1 a1 a2+a3")
+	})
+}
+
+func TestABacklogBehindFailedMailStopsNoOtherConversation(t *testing.T) {
+	withFailingMail(t, func(w *wide, mend func()) {
+		want := []string{"a1"}
+		w.play("pause")
+		for i := range aggregates.MaxOpenMail + 10 {
+			want = append(want, fmt.Sprint("a", i+2))
+			sayIn(w.t, w.f, "a", want[i+1])
+		}
+
+		w.play("b1 c1 resume 1m")
+		if turns := slices.DeleteFunc(w.began(), func(turn string) bool { return turn == "a1" }); !slices.Equal(turns, []string{"b1", "c1"}) {
+			w.t.Errorf("ran %q", turns)
+		}
+
+		mend()
+		w.play("10m")
+		if got := strings.Split(strings.Join(w.began(), "+"), "+"); !slices.Equal(got, want) {
+			w.t.Errorf("ran %q", got)
+		}
+		if load, _ := w.inboxes.Load("dev"); load.Counted != (load.Concurrency > 1) {
+			w.t.Errorf("afterwards its load is %+v", load)
+		}
+		w.wantSettled()
+	})
+}
+
 func TestARevisionEndsTheWaitForAProvider(t *testing.T) {
 	for name, wait := range map[string]func() error{
 		"one conversation": func() error { return turn.WaitAlone(time.Hour) },
