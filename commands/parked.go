@@ -32,11 +32,6 @@ func (s *Shell) Park(ctx context.Context, t Tenure, p events.MailParked) error {
 // unsent is the MailSeq of parked mail that was never in MAIL. A record needs one, and no mail is before this.
 const unsent = 1
 
-// WasUnsent reports whether ParkUnsent has written the record with that key and mail id.
-func WasUnsent(key, id string) bool {
-	return key == events.MailParked{MailSeq: unsent, EventID: id}.Key()
-}
-
 // ParkUnsent parks mail instead of sending it, so that it runs only if an operator replays it. Its sender is told
 // nothing. Mail with the same id is parked once.
 func (s *Shell) ParkUnsent(ctx context.Context, t Tenure, m events.Mail, reason string) error {
@@ -44,8 +39,23 @@ func (s *Shell) ParkUnsent(ctx context.Context, t Tenure, m events.Mail, reason 
 	if err != nil {
 		return err
 	}
+
+	// Mail leaves MAIL only after the cursor has passed it, so the cursor is read second.
+	last, err := s.log.Last(ctx, events.StreamMail, w.Subject)
+	if err != nil && !errors.Is(err, events.ErrNotFound) {
+		return fmt.Errorf("read the last mail of %s: %w", m.Handle, err)
+	}
+	r, _, err := s.newest(ctx, events.StreamCursor, s.subjects.Cursor(m.Handle, m.Mailbox))
+	if err != nil {
+		return fmt.Errorf("read the cursor of %s: %w", m.Handle, err)
+	}
+	var cursor events.CursorSnapshot
+	if e, is := r.Event.(events.CursorEvent); is {
+		_, _, cursor = e.Cursor()
+	}
+
 	return s.Park(ctx, t, events.MailParked{
-		Handle: m.Handle, Mailbox: m.Mailbox, EventID: m.ID, MailSeq: unsent, Epoch: t.Epoch, Owner: t.Owner,
+		Handle: m.Handle, Mailbox: m.Mailbox, EventID: m.ID, MailSeq: unsent, Behind: max(last.Seq, cursor.Read), Epoch: t.Epoch, Owner: t.Owner,
 		Reason: reason, Header: w.Header, Data: w.Data, Bytes: len(w.Data),
 	})
 }

@@ -29,6 +29,8 @@ type MailParked struct {
 	// their event id as key, so a second message with the same id, such as a
 	// replayed one, finds the place taken.
 	ByMail bool `json:"by_mail,omitempty"`
+	// Behind is set for mail that was never in MAIL. It is the position of the last mail that its mailbox had got before.
+	Behind uint64 `json:"behind,omitempty"`
 	Kept
 }
 

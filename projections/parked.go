@@ -18,6 +18,7 @@ type Parked struct {
 	Conversation string         `json:"conversation,omitempty"`
 	Chain        string         `json:"chain,omitempty"` // "" if the mail began one
 	MailSeq      uint64         `json:"mail_seq"`
+	Behind       uint64         `json:"behind,omitempty"` // see events.MailParked
 	Attempts     int            `json:"attempts"`
 	Reason       string         `json:"reason"`
 	History      []events.Tried `json:"history,omitempty"`
@@ -84,7 +85,7 @@ func park(rows Rows, r events.Recorded, e events.MailParked) error {
 		chain = clip(e.Header.Get(events.HeaderChain))
 	}
 	p := Parked{
-		Handle: e.Handle, Key: e.Key(), Mailbox: e.Mailbox, EventID: e.EventID, MailSeq: e.MailSeq,
+		Handle: e.Handle, Key: e.Key(), Mailbox: e.Mailbox, EventID: e.EventID, MailSeq: e.MailSeq, Behind: e.Behind,
 		Type: clip(e.Header.Get(events.HeaderType)), Conversation: clip(e.Header.Get(events.HeaderConversation)),
 		Attempts: e.Attempts, Reason: clip(e.Reason), History: e.History, Clipped: e.Clipped, Bytes: bytes,
 		Chain: chain, Position: r.Seq, At: stamp(r),

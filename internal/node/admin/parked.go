@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
-	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
@@ -99,7 +97,7 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 	}
 
 	slices.SortFunc(whole, func(a, b projections.Parked) int {
-		return cmp.Or(cmp.Compare(arrival(a), arrival(b)), cmp.Compare(a.Position, b.Position))
+		return cmp.Or(cmp.Compare(max(a.MailSeq, a.Behind), max(b.MailSeq, b.Behind)), cmp.Compare(a.Behind, b.Behind), cmp.Compare(a.Position, b.Position))
 	})
 	var positions []uint64
 	for _, p := range whole[:min(len(whole), graph.MaxDecided)] {
@@ -107,15 +105,6 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 	}
 
 	return positions, err
-}
-
-// arrival orders parked mail. What a channel has parked at a restore came after all that was in the inbox.
-func arrival(p projections.Parked) uint64 {
-	if commands.WasUnsent(p.Key, p.EventID) {
-		return math.MaxUint64
-	}
-
-	return p.MailSeq
 }
 
 // decideParked first tries do on every record, so that a refusal has changed nothing, and then
