@@ -96,3 +96,12 @@ func (o Owner) Against(first Owner, found bool) Verdict {
 
 	return Own
 }
+
+// Behind is Against for mail that waits for a turn. If first is restored, its completion may be lost.
+func (o Owner) Behind(first Owner, found bool) Verdict {
+	if found && first.Restored {
+		return Unproven
+	}
+
+	return o.Against(first, found)
+}

@@ -32,42 +32,78 @@ func (d *shopDesk) deliver(m events.Mail) {
 	d.Advance(time.Second)
 }
 
-func TestARepeatOfRestoredMailWaitsWithIt(t *testing.T) {
-	atIDDesks(t, func(t *testing.T, d *shopDesk) {
-		first := annsMail(sharedID)
-		first.Restored = true
-		d.deliver(first)
-		for range 2 {
-			d.deliver(annsMail(sharedID))
-		}
-		if ran := d.ran(); len(ran) > 0 {
-			t.Fatalf("%d turns ran before a person had decided", len(ran))
-		}
+// parkUnsent parks mail as the reader of a mailbox does.
+func (d *shopDesk) parkUnsent(m events.Mail) {
+	d.t.Helper()
+	holder := commands.Tenure{Lease: events.SeatLease("support"), Epoch: 1, Owner: d.Boot("other")}
+	if err := d.Op.ParkUnsent(d.t.Context(), holder, m, "a test"); err != nil {
+		d.t.Fatal(err)
+	}
+	d.Advance(time.Second)
+}
 
-		d.accepted(`replayParked(handle: "support", reason: "a test")`)
-		d.Advance(time.Minute)
-		if ran := d.ran(); len(ran) != 1 {
-			t.Errorf("%d turns ran after the replay, want 1", len(ran))
-		}
-	})
+func restored(m events.Mail) events.Mail {
+	m.Restored = true
+	return m
+}
+
+func TestARepeatOfRestoredMailWaitsWithIt(t *testing.T) {
+	anns := func() events.Mail { return annsMail(sharedID) }
+	colleagues := func(conversation string) events.Mail {
+		m := anns()
+		m.Conversation = conversation
+		m.Baggage = events.Baggage{Chain: "chain", Hops: 1}
+
+		return m
+	}
+
+	for name, arrive := range map[string]func(*shopDesk){
+		"a client's": func(d *shopDesk) {
+			d.deliver(restored(anns()))
+			d.deliver(anns())
+			d.deliver(anns())
+		},
+		"an e-mail's": func(d *shopDesk) {
+			d.parkUnsent(restored(anns()))
+			d.deliver(anns())
+		},
+		"a colleague's": func(d *shopDesk) {
+			d.deliver(restored(colleagues("one")))
+			d.deliver(colleagues("one"))
+			d.deliver(colleagues("another"))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			atIDDesks(t, func(t *testing.T, d *shopDesk) {
+				arrive(d)
+				if ran := d.ran(); len(ran) > 0 {
+					t.Fatalf("%d turns ran before a person had decided", len(ran))
+				}
+
+				d.accepted(`replayParked(handle: "support", reason: "a test")`)
+				d.Advance(time.Minute)
+				if ran := d.ran(); len(ran) != 1 {
+					t.Errorf("%d turns ran after the replay, want 1", len(ran))
+				}
+			})
+		})
+	}
 }
 
 func TestAllParkedMailIsReplayedInTheOrderOfItsArrival(t *testing.T) {
 	atIDDesks(t, func(t *testing.T, d *shopDesk) {
+		d.deliver(restored(annsMail("1")))
+		d.Advance(time.Minute) // until it has left MAIL
+		d.parkUnsent(annsMail("2"))
+
 		d.accepted(pauseSupport)
-		holder := commands.Tenure{Lease: events.SeatLease("support"), Epoch: 1, Owner: d.Boot("other")}
-		if err := d.Op.ParkUnsent(t.Context(), holder, annsMail("later"), "a test"); err != nil {
-			t.Fatal(err)
-		}
-		for _, p := range []events.MailParked{{EventID: "cancel", MailSeq: 1001}, {EventID: "order", MailSeq: 1000}} {
-			w, _ := events.EncodeMail(d.Subjects, annsMail(p.EventID), "")
-			p.Handle, p.Mailbox, p.Reason = "support", events.Inbox, "a test"
-			p.Epoch, p.Owner = holder.Epoch, holder.Owner
-			p.Header, p.Data = w.Header, w.Data
-			if err := d.Op.Park(t.Context(), holder, p); err != nil {
-				t.Fatal(err)
-			}
-		}
+		d.deliver(restored(annsMail("3")))
+		d.parkUnsent(annsMail("4"))
+		d.deliver(restored(annsMail("5")))
+		d.accepted(`resumeSeat(handle: "support", reason: "a test")`)
+		d.Advance(time.Minute)
+
+		d.accepted(pauseSupport)
 		d.Advance(time.Second)
 		d.accepted(`replayParked(handle: "support", reason: "a test")`)
 
@@ -80,7 +116,7 @@ func TestAllParkedMailIsReplayedInTheOrderOfItsArrival(t *testing.T) {
 			got = append(got, msg.Header.Get(events.HeaderID))
 			from = msg.Seq + 1
 		}
-		if want := []string{"order", "cancel", "later"}; !slices.Equal(got, want) {
+		if want := []string{"1", "2", "3", "4", "5"}; !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})

@@ -121,17 +121,13 @@ func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, clashes 
 }
 
 // contested returns why a trigger is to be parked if its id belongs to other mail that has no completion: that waits,
-// runs, is kept for a person, or is parked. It returns whyRestored for a repeat of mail that a restore has parked.
+// runs, is kept for a person, or is parked. It returns whyRestored if the id is that of mail which a restore parks.
 func (b *mailbox) contested(ctx context.Context, found batch, t trigger) (why string, _ error) {
-	if !mailid.Chosen(t.mail) {
-		return "", nil
-	}
-
 	e, err := b.places(found, t).Read(ctx)
-	if err == nil && e.Parked == mailid.Unproven {
+	if err == nil && (e.Parked == mailid.Unproven || e.Waiting == mailid.Unproven) {
 		return whyRestored, nil
 	}
-	if err != nil || e.Refusal() == "" { // skipCompleted asks the ledger about the rest
+	if err != nil || !mailid.Chosen(t.mail) || e.Refusal() == "" { // skipCompleted asks the ledger about the rest
 		return "", err
 	}
 
@@ -190,14 +186,8 @@ func (b *mailbox) places(found batch, t trigger) idowner.Places {
 				return mailid.Free, nil
 			}
 			first, parked, err := w.Hooks.ParkedOwner(ctx, t.mail.Handle, b.m.Tenure.Epoch, t.mail.ID, t.seq)
-			if err != nil {
-				return mailid.Unknown, err
-			}
-			if v := own.Against(first, parked); v != mailid.Own || !first.Restored {
-				return v, nil
-			}
 
-			return mailid.Unproven, nil // its completion may be lost
+			return own.Behind(first, parked), err
 		},
 		Waiting: func(ctx context.Context) (mailid.Verdict, error) { return b.firstWaiting(ctx, found, t) },
 	}
@@ -230,7 +220,7 @@ func (b *mailbox) firstWaiting(ctx context.Context, found batch, t trigger) (mai
 			return mailid.Unknown, err
 		}
 		if earlier.id == t.mail.ID {
-			return mailid.Of(t.mail).Against(earlier.owner, true), nil
+			return mailid.Of(t.mail).Behind(earlier.owner, true), nil
 		}
 	}
 

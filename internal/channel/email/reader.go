@@ -324,7 +324,7 @@ func (r *reader) accept(ctx context.Context, m fetched, h Heading) error {
 		if doubt == "" {
 			r.refuse(ctx, m.listed, h, channel.KindTooLarge)
 		}
-	} else if err := r.store(ctx, m.uid, h, c, doubt); err != nil {
+	} else if err := r.store(ctx, m.listed, h, c, doubt); err != nil {
 		return err
 	}
 	if doubt == "" {
@@ -334,9 +334,10 @@ func (r *reader) accept(ctx context.Context, m fetched, h Heading) error {
 }
 
 // store sends the mail of a message to the seat, or parks it if there is a doubt.
-func (r *reader) store(ctx context.Context, uid uint32, h Heading, c Content, doubt string) error {
+func (r *reader) store(ctx context.Context, m listed, h Heading, c Content, doubt string) error {
 	mail := MailOf(r.seat(), h, c)
 	mail.Time, mail.Source = time.Now(), r.Source
+	mail.Restored = r.at.lost(m, h) // so that a second delivery waits with it
 	ctx, cancel := context.WithTimeout(ctx, logTimeout*time.Duration(1+len(c.Files)))
 	defer cancel()
 	if r.Party != nil {
@@ -360,7 +361,7 @@ func (r *reader) store(ctx context.Context, uid uint32, h Heading, c Content, do
 	if err := r.Fleet.ParkUnsent(ctx, r.tenure, mail, doubt); err != nil {
 		return storeError{err}
 	}
-	r.Log.Warn("email_parked", "seat", r.seat(), "uid", uid, "reason", doubt,
+	r.Log.Warn("email_parked", "seat", r.seat(), "uid", m.uid, "reason", doubt,
 		"do", "tenure inbox parked "+r.seat()+" shows it; replay or drop it")
 	return nil
 }

@@ -32,6 +32,11 @@ func TestAfterARestoreEarlierMessagesAreParked(t *testing.T) {
 		d.start(t.Context())
 		d.expect("5")
 		d.expectNotices(channel.KindTooLarge, 1)
+		for _, m := range d.parked {
+			if !m.Restored {
+				t.Errorf("a second delivery of %s would run", m.ID)
+			}
+		}
 		d.mail, d.parked = d.parked, nil
 		d.expect("0", "1", "2", "4")
 
