@@ -143,6 +143,9 @@ type JobRecorded struct {
 
 	Taking *JobTaking `json:"taking,omitempty"` // of a JobConversation, whose Brief is the agent's reason
 
+	// Restored is when the job came out of a backup, if the fleet that was lost may have finished it.
+	Restored time.Time `json:"restored,omitzero"`
+
 	// The resume.
 	Deferred bool    `json:"deferred,omitempty"` // it is ready, and waits until a person gives its conversation back
 	Round    int     `json:"round,omitempty"`    // how often the job has become ready

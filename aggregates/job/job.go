@@ -56,11 +56,16 @@ func LastExchange(j Record) events.JobExchange {
 	return j.Exchanges[len(j.Exchanges)-1]
 }
 
-// Ready makes a resume or a launch due. The new round makes earlier control mail stale.
+// Ready makes a resume or a launch due. The new round makes earlier control mail stale. A restored job is stuck instead, until a
+// person retries it: whoever ends its wait may know nothing of the restore.
 func Ready(j Record, now time.Time) Record {
 	j = stopWaiting(j)
 	j.State, j.Since, j.Claim, j.Deferred = events.JobReady, now, 0, false
 	j.Round++
+	if !j.Restored.IsZero() && !j.Retried {
+		return stickRestored(j, now)
+	}
+
 	return j
 }
 
@@ -216,19 +221,26 @@ func Stick(j Record, why string, now time.Time) Record {
 	return post(j, fmt.Sprintf("%s.%d.stuck", j.ID(), j.Round))
 }
 
-// GoesOn reports whether j launches, publishes or resumes without a further word from a person.
-func GoesOn(j Record) bool {
-	return Open(j) && j.State != events.JobWaiting && j.State != events.JobStuck
-}
-
-// Restored makes j stuck, because a fleet that was lost may have finished it. Its customer is told nothing, since she may have had
-// her reply. A command that runs is stopped, and a retry launches it again.
+// Restored notes that a fleet which was lost may have finished j. It is stuck at once, or when its wait ends. A command that runs
+// is stopped, and a retry launches it again.
 func Restored(j Record, now time.Time) Record {
+	j.Restored = now
+	j.Retried = false
+	if j.State == events.JobWaiting || j.State == events.JobEnded {
+		return j
+	}
 	if j.State == events.JobRunning && !j.Queued {
 		j = ReleaseSandbox(j)
 	}
 
-	stuck := Stick(j, "it was restored from a backup, and the fleet that was lost may have finished it; retry it if that has not", now)
+	return stickRestored(j, now)
+}
+
+// stickRestored tells the customer nothing, since she may have had her reply. An earlier failure stays in view.
+func stickRestored(j Record, now time.Time) Record {
+	const why = "it was restored from a backup, and the fleet that was lost may have finished it; retry it if that has not"
+	earlier := strings.TrimSpace(strings.TrimPrefix(j.Failure, why))
+	stuck := Stick(j, strings.TrimSpace(why+"\n\n"+earlier), now)
 	stuck.Post = j.Post
 
 	return stuck

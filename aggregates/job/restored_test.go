@@ -2,6 +2,7 @@ package job_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -27,7 +28,7 @@ func TestARestoredJobWaitsSilentlyForARetry(t *testing.T) {
 		"finished":        {before: job.Finish(running, job.Exit{Outcome: events.JobDone}, at), stops: true},
 	} {
 		j := job.Restored(c.before, at)
-		if !job.GoesOn(c.before) || job.GoesOn(j) || j.Queued || job.Holds(j) {
+		if j.State != events.JobStuck || j.Queued || job.Holds(j) {
 			t.Errorf("%s: it goes on as %+v", name, j)
 		}
 
@@ -38,8 +39,30 @@ func TestARestoredJobWaitsSilentlyForARetry(t *testing.T) {
 		if owed := job.Owed(j); !slices.Equal(owed, want) {
 			t.Errorf("%s: it owes %+v, want %+v", name, owed, want)
 		}
-		if got := job.LaunchDue(job.Ready(j, at)); got != c.launches {
-			t.Errorf("%s: a retry launches it: %t", name, got)
+
+		retried, _, err := job.Decide(j, job.Decision{Verb: job.Retry, Admin: true}, false, at)
+		if err != nil || retried.State != events.JobReady || job.LaunchDue(retried) != c.launches {
+			t.Errorf("%s: after a retry it is %+v (%v)", name, retried, err)
 		}
+	}
+}
+
+func TestAnAnswerByMailLeavesARestoredJobStuck(t *testing.T) {
+	at := time.Unix(1e9, 0)
+	asking := job.Ask(job.Record{Kind: events.JobQuestion, Retried: true}, "Which?", 1, at)
+
+	j, err := job.AnswerByMail(job.Restored(asking, at), events.Mail{ID: "m", Data: []byte(`{"text":"That."}`)}, "ada", at)
+	if err != nil || j.State != events.JobStuck || j.Outcome != events.JobAnswered {
+		t.Errorf("got %+v, %v", j, err)
+	}
+}
+
+func TestAJobThatWasStuckSaysBothReasonsOnce(t *testing.T) {
+	at := time.Unix(1e9, 0)
+	once := job.Restored(job.Stick(job.Record{Kind: events.JobQuestion}, "exit status 1", at), at)
+	twice := job.Restored(once, at)
+
+	if !strings.Contains(once.Failure, "restored") || !strings.HasSuffix(once.Failure, "exit status 1") || twice.Failure != once.Failure {
+		t.Errorf("it says %q, and after a second restore %q", once.Failure, twice.Failure)
 	}
 }

@@ -27,6 +27,8 @@ type Jobs interface {
 	// Continues reports whether the mail is another seat's answer to a turn whose context was kept, and returns the
 	// baggage with which that work goes on.
 	Continues(mail events.Mail) (events.Baggage, bool)
+	// AwaitedAtBackup reports whether the mail is such an answer, and a fleet that was lost may have gone on from it.
+	AwaitedAtBackup(mail events.Mail) bool
 	// Receive takes the control mail at seq. It returns nil if nothing is left to do, and a refusal for mail
 	// that it does not understand.
 	Receive(ctx context.Context, seq uint64, mail events.Mail) (DueJob, error)

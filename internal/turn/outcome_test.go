@@ -63,6 +63,7 @@ type plainJobs struct {
 }
 
 func (plainJobs) Taken(_, _ string) bool                          { return false }
+func (plainJobs) AwaitedAtBackup(events.Mail) bool                { return false }
 func (plainJobs) WasTaken(_, _ string) bool                       { return false }
 func (plainJobs) Keep(context.Context, job.Arrival) (bool, error) { return false, nil }
 

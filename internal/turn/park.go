@@ -45,19 +45,20 @@ func (w *Worker) parkUnreadable(ctx context.Context, b *mailbox, msg events.Mess
 }
 
 // whyRestored is the reason of mail that parkRestored parks.
-const whyRestored = "it came before a restore, and the fleet that was lost may have handled it; replay it if that has not"
+const whyRestored = "its work began before a restore, and the fleet that was lost may have handled it; replay it if that has not"
 
 // parkRestored parks the triggers that a lost fleet may have handled, and returns the rest with proceed. Neither a customer nor a
 // seat that asked is told, because they may have had their answers. read lists all that was read for their batch.
 func (b *mailbox) parkRestored(ctx context.Context, found batch, all []trigger, read []uint64) (rest []trigger, v disposition) {
 	w := b.worker
 	for _, t := range all {
-		if !t.mail.Restored {
+		msg := found.message(t.seq)
+		awaited := w.Jobs != nil && msg.Header.Get(events.HeaderReplayOf) == "" && w.Jobs.AwaitedAtBackup(t.mail)
+		if !t.mail.Restored && !awaited {
 			rest = append(rest, t)
 			continue
 		}
 
-		msg := found.message(t.seq)
 		msg.Header = maps.Clone(msg.Header)
 		msg.Header.Set(events.HeaderRestored, "true") // a repeat lacks it, and may outlast the first
 

@@ -30,7 +30,6 @@ type OpenWork struct {
 type openWork struct {
 	OpenWork
 	replyTo string
-	goesOn  bool // without a person
 }
 
 // unfinished collects the open work of a backup. It relies on the order of the streams: CURSOR and WORK precede MAIL.
@@ -61,7 +60,7 @@ func (u *unfinished) noteEvent(r events.Recorded, end time.Time) {
 		ref := jobRef{e.Handle, e.ID()}
 		delete(u.jobs, ref)
 		if job.Open(e) {
-			u.jobs[ref] = openWork{OpenWork{Seat: e.Handle, Job: e.ID()}, e.Baggage.ReplyTo, job.GoesOn(e)}
+			u.jobs[ref] = openWork{OpenWork{Seat: e.Handle, Job: e.ID()}, e.Baggage.ReplyTo}
 		}
 	default:
 	}
@@ -75,7 +74,7 @@ func (u *unfinished) noteMail(seq uint64, m events.Mail) {
 		return
 	}
 
-	u.mail[seq] = openWork{OpenWork{Seat: m.Handle, Mail: m.ID}, m.Baggage.ReplyTo, true}
+	u.mail[seq] = openWork{OpenWork{Seat: m.Handle, Mail: m.ID}, m.Baggage.ReplyTo}
 }
 
 // Open returns the work by seat: its mail in the order of the inbox, and then its jobs. It is never nil.
@@ -83,7 +82,7 @@ func (p *Plan) Open() []OpenWork {
 	u := p.file.unfinished
 	all := []OpenWork{}
 	add := func(w openWork) {
-		w.Parked = p.parks(w)
+		w.Parked = p.parks(w.replyTo)
 		all = append(all, w.OpenWork)
 	}
 	for _, seq := range slices.Sorted(maps.Keys(u.mail)) {
@@ -100,18 +99,19 @@ func (p *Plan) Open() []OpenWork {
 // outlived reports whether the old fleet may have worked after the backup.
 func (p *Plan) outlived() bool { return p.StoppedAt.After(p.TakenAt) }
 
-// parks reports whether the old fleet may have done the work, and nothing would keep it from being repeated. The archive does that for
-// calls, if it is whole, reaches the backup, and the backup has a place for them. It does not know what a coding agent has done for an issue.
-func (p *Plan) parks(w openWork) bool {
+// parks reports whether the old fleet may have done work with that reply address, and nothing would keep it from being repeated. The
+// archive does that for calls, if it is whole, reaches the backup, and the backup has a place for them. It does not know what a coding
+// agent has done for an issue.
+func (p *Plan) parks(replyTo string) bool {
 	q := p.file.Sequel
 	knowsCalls := q != nil && len(q.Damages) == 0 && !q.Through.Before(p.TakenAt) && p.file.Header.Backup.Level >= level.Three
 
-	return w.goesOn && p.outlived() && (!knowsCalls || strings.HasPrefix(w.replyTo, "repository:"))
+	return p.outlived() && (!knowsCalls || strings.HasPrefix(replyTo, "repository:"))
 }
 
 // markMail has the holder of its seat park mail. The mark stays through further backups, until a person replays the mail.
 func (p *Plan) markMail(m events.Message, add func(events.Message) error) error {
-	if p.parks(p.file.unfinished.mail[m.Seq]) {
+	if w, open := p.file.unfinished.mail[m.Seq]; open && p.parks(w.replyTo) {
 		marked := events.Header{}
 		maps.Copy(marked, m.Header)
 		marked.Set(events.HeaderRestored, "true")

@@ -225,15 +225,15 @@ func (p *Plan) disarm(m events.Message, add func(events.Message) error) error {
 		return add(m)
 	}
 	j, _ := decode[events.JobRecorded](p.file.subjects, m)
-	if !job.Open(j) {
+	if j.State == events.JobEnded && len(job.Owed(j)) == 0 {
 		return add(m)
 	}
 
 	if j.Kind == events.JobApproval && j.State == events.JobWaiting {
 		j.Why = warnOfRestore(p.file.Sequel.warnOfUse(j), p.TakenAt)
 	}
-	j.Spent = j.Spent || j.Approved
-	if p.parks(p.file.unfinished.jobs[jobRef{j.Handle, j.ID()}]) {
+	j.Spent = j.Spent || (j.Approved && job.Open(j))
+	if p.parks(j.Baggage.ReplyTo) {
 		j = job.Restored(j, p.now)
 	}
 

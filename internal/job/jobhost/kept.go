@@ -98,6 +98,7 @@ func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Reco
 		return err
 	}
 	if e.Kind == job.Resend {
+		m.Restored = kept.At.Before(j.Restored)
 		return d.resend(ctx, t, m)
 	}
 	if err := d.answerWaiters(ctx, t, j, kept, m); err != nil {

@@ -84,6 +84,12 @@ func (h *Host) Continues(mail events.Mail) (events.Baggage, bool) {
 	}
 }
 
+// AwaitedAtBackup implements turn.Jobs.
+func (h *Host) AwaitedAtBackup(mail events.Mail) bool {
+	j := continuationOf(h.Records.Jobs(mail.Handle), mail.ID)
+	return j != nil && !j.Restored.IsZero()
+}
+
 func continuationOf(jobs []*job.Record, answer string) *job.Record {
 	for _, j := range jobs {
 		if j.Kind == events.JobContinuation && j.Awaits == answer {
