@@ -2,12 +2,14 @@ package turn_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -92,6 +94,28 @@ func TestM9ReflectionComesAtRest(t *testing.T) {
 		}
 		if _, recorded := completed(t, f, "back"); recorded || kept(t, d) != 0 {
 			t.Errorf("recorded in the ledger: %t; %d mails are left", recorded, kept(t, d))
+		}
+	})
+}
+
+// Lanes would not end a reflection for a turn, and the agent of a serial seat is not safe for both at once.
+func TestACrowdedSeatDoesNotReflect(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := fleetOf(t)
+		a := &agent{}
+		a.set(func(context.Context, runner.Request, runner.Calls) (runner.Reply, error) {
+			return runner.Reply{}, errors.New("no")
+		})
+		for i := range aggregates.MaxOpenMail + 10 {
+			sayIn(t, f, "a", fmt.Sprint("a", i))
+		}
+
+		d := reflective(t, f, a)
+		due(t, f, "back")
+		d.beats(120) // the backoff is then longer than a rest
+		if load, _ := d.inboxes.Load("dev"); !load.Counted || slices.Contains(a.ids(), "back") {
+			t.Errorf("its load is %+v, and it ran %q", load, a.ids())
 		}
 	})
 }
