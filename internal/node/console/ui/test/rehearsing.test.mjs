@@ -353,15 +353,18 @@ test('flags that are not known are not shown as none', async (t) => {
 test('a prompt is tried after its cost was shown, and the turn that it changes stands out', async (t) => {
   const page = await signedIn(t, 'root', 'seat?handle=support')
   await link(page, 'Prompt').click()
-  const [field, results, asked] = [page.getByLabel('Prompt of support'), region(page, 'Results'), requests.length]
+  const [field, results] = [page.getByLabel('Prompt of support'), region(page, 'Results')]
+  const tried = () => requests.filter((messages) => JSON.stringify(messages[0]).includes('Answer at once')).length // the seats also reflect
+  const asked = tried()
   await reads(() => field.inputValue(), prompt)
   await field.fill(hasty)
   await button(page, 'Try on past conversations').click()
   await see(page.getByRole('dialog'), /This runs 2 turns again, for about \$0\.009/)
   await looksRight(page, 'estimate')
-  assert.equal(requests.length, asked, 'the model was asked before the person agreed')
+  assert.equal(tried(), asked, 'the model was asked before the person agreed')
   await button(page, 'Start').click()
   await see(results, '2 of 2 turns tried, 1 with other calls. Cost before: $0.009. Cost after: $0.006.')
+  assert.equal(tried(), asked + 2)
   const changed = results.locator('.card', { hasText: 'other calls' })
   await see(changed, 'Where is order A-17?')
   for (const text of ['delivered', 'get order (shop)', 'order: A-17']) await see(changed.getByRole('group', { name: 'Before' }), text)
