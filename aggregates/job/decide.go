@@ -49,6 +49,8 @@ type Decision struct {
 	Named  bool   `json:"named,omitempty"` // By may decide only the jobs that name it, and not those for any operator
 	Reason string `json:"reason,omitempty"`
 	DryRun bool   `json:"dry_run,omitempty"`
+	// ByNotice says that it was made through a notice, which may be older than the job's warning.
+	ByNotice bool `json:"by_notice,omitempty"`
 	// Deputies are those of the job's seat. Each node that checks the decision sets them from its own revision.
 	Deputies []string `json:"-"`
 	// Revision is that revision, if the job's record is to name it.
@@ -171,6 +173,10 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 	if !j.Approved {
 		j.Outcome, j.Why = events.JobDenied, events.Shorten(d.Reason, maxWhy)
 	}
+	if j.Approved && !d.ByNotice { // in spite of the warning of a restore, so the lost fleet has not gone on
+		j.Restored = time.Time{}
+	}
+
 	return Ready(j, now), true, nil
 }
 

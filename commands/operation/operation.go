@@ -107,6 +107,8 @@ type DecideJob struct {
 	Launch int    // whose question is answered; 0 for the newest
 	Admin  bool   // the caller may decide in anybody's place
 	Named  bool   // the caller may decide only the jobs that name it
+
+	ByNotice bool // see job.Decision
 }
 
 // Intervene gives a conversation to a person, gives it back, or replies in it.

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"bytes"
 	"encoding/base64"
 	"fmt"
 	"net/url"
@@ -57,6 +58,34 @@ func TestNoticeLeavesAtOnceAndItsLinkDecides(t *testing.T) {
 		s.expect(card+letter, "of refunds, requested at", "has made the same call")
 		s.expect(s.open("b", "POST", letter, "verb=deny&text=once+is+enough"), "Denied by ada.")
 		s.expect(s.expectWork(1, 2), `"why":"once is enough"`)
+	})
+}
+
+// Its card lacks the warning that the lost fleet may have made the call.
+func TestANoticeFromBeforeARestoreMakesNoCall(t *testing.T) {
+	inNoticeShop(t, func(t *testing.T, s *noticeShop) {
+		s.customerWrites("c", "Refund A-17")
+		card, _ := s.await("ada", 1)
+
+		var file bytes.Buffer
+		if err := s.nodes["a"].Backup(t.Context(), &file, "ada"); err != nil {
+			t.Fatal(err)
+		}
+		s.press("UADA", card, "approve")
+		s.expectWork(1, 1)
+
+		s.nodes["a"].stop()
+		s.nodes["b"].stop()
+		clear(s.nodes)
+		s.Fleet = restoredFrom(t, file.Bytes())
+		s.restart("a")
+		s.restart("b")
+
+		s.press("UADA", card, "approve")
+		s.expectWork(1, 1)
+		if s.nodes["b"].logs.Count("msg=job_stuck") == 0 {
+			t.Error("the job is not stuck")
+		}
 	})
 }
 

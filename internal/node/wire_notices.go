@@ -37,7 +37,7 @@ func (n *Node) wireNotices(
 			}
 		},
 		Decide: func(ctx context.Context, d job.Decision) error {
-			op := operation.DecideJob{ID: d.ID, Verb: string(d.Verb), Text: d.Text, Launch: d.Launch, Named: d.Named}
+			op := operation.DecideJob{ID: d.ID, Verb: string(d.Verb), Text: d.Text, Launch: d.Launch, Named: d.Named, ByNotice: true}
 			_, err := n.operator.Operate(ctx, operation.Act{Actor: d.By, Reason: d.Reason}, op)
 			return err
 		},

@@ -109,10 +109,9 @@ func TestApprovalsAfterARestore(t *testing.T) {
 		g.operate(operation.DecideJob{ID: granted, Verb: "retry", Admin: true})
 		g.await("clerk", granted+".finished")
 		g.operate(operation.DecideJob{ID: waiting, Verb: "approve", Admin: true})
-		g.operate(operation.DecideJob{ID: waiting, Verb: "retry", Admin: true})
 		g.Advance(ttl)
 		g.backup()
-		g.parked() // stop would object to job_stuck
+		g.stop()
 		if !strings.Contains(g.ran[granted+".finished"], `"outcome":"unknown"`) || !strings.Contains(g.ran[waiting+".finished"], `"outcome":"made"`) || len(g.ran) != 3 {
 			f.t.Errorf("want two resumes, unknown and made, and one sent mail; got %v", g.ran)
 		}

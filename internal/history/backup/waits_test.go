@@ -30,7 +30,7 @@ func TestAJobThatWaitedAtTheBackupResumesOnlyAfterARetry(t *testing.T) {
 	const send = `{"call":"send","with":{"to":"ping","data":"hi"}}`
 	decide := func(verb, text string) func(string) operation.Operation {
 		return func(id string) operation.Operation {
-			return operation.DecideJob{ID: id, Verb: verb, Text: text, Admin: true}
+			return operation.DecideJob{ID: id, Verb: verb, Text: text, Admin: true, ByNotice: true}
 		}
 	}
 

@@ -55,6 +55,7 @@ func (o *Operator) decideJobOnce(ctx context.Context, by operation.Act, op opera
 	}
 	d := job.Decision{
 		ID: op.ID, Verb: job.Verb(op.Verb), Text: op.Text, Launch: op.Launch, By: by.Actor, Admin: op.Admin, Named: op.Named, Reason: by.Reason, DryRun: by.DryRun,
+		ByNotice: op.ByNotice,
 	}
 	// Refusals and repeats need no holder.
 	c, _ := o.Company()
