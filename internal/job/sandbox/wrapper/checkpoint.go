@@ -62,6 +62,8 @@ type skip string
 
 func (s skip) Error() string { return string(s) }
 
+const errUnfinished = skip("git is in the middle of a conflict or a rebase")
+
 var errBusy = errors.New("the command's own git was changing the checkout")
 
 // isolate makes c work on a copy of the command's index, and write its objects into the scratch folder.
@@ -158,8 +160,8 @@ func (c *collector) describe() manifest {
 	if c.position() != before {
 		c.check(errBusy)
 	}
-	if c.refusal() != "" {
-		c.check(skip("the command is in the middle of a conflict or a rebase. Its work is saved again once that is finished"))
+	if c.refusal() != "" && !c.plan.shelved {
+		c.check(errUnfinished)
 	}
 
 	m.Omitted = slices.Concat(c.plan.earlier.Omitted, c.submodules, c.findings.worktrees, c.unreadable)

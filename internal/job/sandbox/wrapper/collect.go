@@ -14,7 +14,8 @@ import (
 	"strings"
 )
 
-// A collector makes one try at turning a checkout into a bundle or a checkpoint. It changes neither the checkout, nor its index, nor a ref.
+// A collector makes one try at turning a checkout into a bundle or a checkpoint. Except in saveUnfinished, it changes neither the
+// checkout, nor its index, nor a ref.
 type collector struct {
 	git
 	findings

@@ -22,10 +22,10 @@ var (
 // findUnfinished notes an operation that git has steps of left, and the conflicts that git has left without markers.
 func (c *collector) findUnfinished(x index, files tree) {
 	switch {
-	case exists(c.path(".git", "rebase-apply", "applying")):
-		c.unfinished = "`git am`"
-	case exists(c.path(".git", "rebase-apply")) || exists(c.path(".git", "rebase-merge")):
+	case c.rebasing():
 		c.unfinished = "a rebase"
+	case exists(c.path(".git", "rebase-apply")):
+		c.unfinished = "`git am`"
 	case strings.Count(c.state("sequencer/todo"), "\n") > 1: // the first line is the step that has stopped
 		c.unfinished = "a series of cherry-picks or reverts"
 	}
@@ -41,6 +41,10 @@ func (c *collector) findUnfinished(x index, files tree) {
 			c.conflicts = append(c.conflicts, path)
 		}
 	}
+}
+
+func (c *collector) rebasing() bool {
+	return exists(c.path(".git", "rebase-merge")) || exists(c.path(".git", "rebase-apply", "rebasing"))
 }
 
 // getsMarkers reports whether git writes markers for a conflict, in a file with that value of the attribute merge.
@@ -77,19 +81,17 @@ func (c *collector) findMarkers(g git, files tree, conflicted []string) {
 	for _, path := range changed {
 		wasConflict := slices.Contains(conflicted, path)
 		gained, had := c.gains(markers, path, files[path])
-		if gained && wasConflict {
-			c.conflicts = append(c.conflicts, path)
-			continue
-		}
-		if wasConflict {
-			gained, had = c.gains(separators, path, files[path])
-		}
-
 		switch {
-		case gained && had:
-			c.marked = append(c.marked, path)
-		case gained:
+		case gained && wasConflict:
+			c.conflicts = append(c.conflicts, path)
+		case gained && !had:
 			c.newlyMarked = append(c.newlyMarked, path)
+		case gained:
+			c.marked = append(c.marked, path)
+		case wasConflict:
+			if separated, _ := c.gains(separators, path, files[path]); separated {
+				c.marked = append(c.marked, path)
+			}
 		}
 	}
 }

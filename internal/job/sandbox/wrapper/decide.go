@@ -126,7 +126,7 @@ func (f findings) notes() (notes []string) {
 		about string
 		paths []string
 	}{
-		{"These files had lines that look like conflict markers, and have more now", f.marked},
+		{"These files have new lines that look like conflict markers", f.marked},
 		{"Tenure committed what the command had left out of its own commits", f.added},
 		{"The command committed these changes, which `sandbox.setup` had made", f.prepared},
 		{"These folders had a `.git` of their own, and were taken as plain files without their history", f.repositories},

@@ -3,6 +3,7 @@ package wrapper
 import (
 	"os"
 	"path/filepath"
+	"time"
 )
 
 var (
@@ -46,6 +47,15 @@ func (s *saver) Plan() Plan             { return s.plan }
 func (s *saver) Save()                  { s.save() }
 func (s *saver) Start() (finish func()) { return s.start() }
 func (s *saver) Failures() int          { return s.failures }
+
+// Supervise runs a script as the launch's command, and returns its exit code.
+func (s *saver) Supervise(script string) int {
+	s.plan.Every = time.Hour // so that only its end is saved
+	cmd := shell([]string{"sh", "-ec", script})
+	cmd.Dir = s.plan.Dir
+
+	return s.supervise(cmd)
+}
 
 // Decode returns the starting commit and the pack of a checkpoint.
 func Decode(checkpoint []byte) (start string, pack []byte, err error) {

@@ -46,10 +46,11 @@ func newRig(t testing.TB, script string) *rig {
 	return r
 }
 
+// functions comes before each script.
+const functions = `commit() { git add -A; git -c user.name=dev -c user.email=dev@tenure.invalid commit -q --allow-empty -m "${1-work}"; }` + "\n"
+
 func (r *rig) sh(dir, script string) string {
 	r.Helper()
-	const functions = `commit() { git add -A; git -c user.name=dev -c user.email=dev@tenure.invalid commit -q --allow-empty -m "${1-work}"; }` + "\n"
-
 	var stderr strings.Builder
 	cmd := exec.CommandContext(r.Context(), "sh", "-ec", functions+script)
 	cmd.Dir = filepath.Join(r.root, dir)

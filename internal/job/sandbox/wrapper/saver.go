@@ -82,6 +82,28 @@ func (s *saver) save() {
 	s.tell()
 }
 
+// saveUnfinished saves the work of a command that has exited in a conflict or a rebase. That is taken back, and what it has changed
+// goes into the stash. Markers that were committed stay, and the check before a push finds them again.
+func (s *saver) saveUnfinished() {
+	if s.Skipped != errUnfinished.Error() {
+		return
+	}
+
+	err := s.plan.withCollector(func(c *collector) {
+		c.run("add", "--update") // git stashes no conflict
+		c.run("stash", "push", "--message=unfinished when the command exited")
+		c.run("reset", "--hard") // which ends a merge that has left nothing to stash
+		if c.rebasing() {
+			c.run("branch", "--force", "unfinished-rebase")
+			c.run("rebase", "--abort")
+		}
+	})
+	if err == nil { // otherwise a conflict may look resolved
+		s.plan.shelved = true
+		s.save()
+	}
+}
+
 func (s *saver) tryIfChanged(c *collector) {
 	now := c.glance()
 	if c.err() != nil || now == s.glanced {

@@ -14,8 +14,8 @@
 //
 // A checkpoint follows the same rules, and leaves the command's repository untouched. It keeps the index, the stash and each
 // branch apart, or an abandoned attempt would be pushed later. None is made during a conflict or a rebase, because restored
-// markers would look like finished work. A launch that has changed nothing makes none, and so cannot replace an earlier
-// launch's.
+// markers would look like finished work. If the command exits in one, the wrapper takes that back first. A launch that has
+// changed nothing makes none, and so cannot replace an earlier launch's.
 package wrapper
 
 import (
@@ -71,6 +71,7 @@ type Plan struct {
 	secrets  []string
 	earlier  memory
 	prepared prepared
+	shelved  bool // see saveUnfinished
 }
 
 // Main runs the wrapper with the arguments that follow Arg, and returns the command's exit code.
@@ -120,8 +121,10 @@ func (s *saver) supervise(cmd *exec.Cmd) int {
 		s.tell()
 		finishSaving = s.start()
 	}
+	defer s.saveUnfinished() // last, since the report has to name the conflict
+
 	if code := run(cmd, os.Stdout, os.Stderr); code != 0 {
-		finishSaving() // the next launch for the issue continues from here
+		finishSaving() // the next job continues from here
 		return code
 	}
 
