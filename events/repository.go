@@ -53,8 +53,9 @@ type JobPush struct {
 
 // JobCheckpoint says what is saved of a job's work. The checkpoint itself is a blob.
 type JobCheckpoint struct {
-	Saved     time.Time `json:"saved,omitzero"`     // when the stored one was made
-	Skipped   string    `json:"skipped,omitempty"`  // why newer work is not saved
-	Afresh    string    `json:"afresh,omitempty"`   // why the newest launch, a retry, did not go on from one
-	Continued time.Time `json:"continued,omitzero"` // when the one was made from which the newest launch went on
+	Saved     time.Time `json:"saved,omitzero"`      // when the stored one was made
+	Skipped   string    `json:"skipped,omitempty"`   // why newer work is not saved
+	Afresh    string    `json:"afresh,omitempty"`    // why the newest launch, a retry, did not go on from one
+	Continued time.Time `json:"continued,omitzero"`  // when the one was made from which the newest launch went on
+	Inherited bool      `json:"inherited,omitempty"` // a launch has got the work of an earlier job, which may be another person's
 }

@@ -34,7 +34,7 @@ func AskAfterPush(j Record, mailEnd uint64, now time.Time) Record {
 	j.Asked = false
 	j.Result = events.JobData{}
 	j.ExitCode = nil
-	j.Checkpoint = events.JobCheckpoint{} // the branch has that work now
+	j.Checkpoint = events.JobCheckpoint{Inherited: j.Checkpoint.Inherited} // the branch has that work now
 
 	return Wait(j, now)
 }

@@ -129,7 +129,7 @@ func (p *placer) readCheckout(ctx context.Context, j job.Record, repo events.Rep
 }
 
 // continueFrom gives a launch a checkpoint and the commit from which that started, or records why it starts afresh. A retry gets
-// the job's own, and a first launch the one that the last job keeps.
+// the job's own, and a first launch the one that its predecessor keeps.
 func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.SandboxSpec, c *checkout) error {
 	from := j
 	saved := job.MayOverlap(j) && !job.LastLaunchAsked(j) // that has pushed its work
@@ -153,7 +153,11 @@ func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.Sa
 		c.checkpoint = next.Work
 	}
 
-	return p.recordCheckpoint(j, func(r *events.JobCheckpoint) { *r = events.JobCheckpoint{Saved: next.At, Afresh: next.Afresh} })
+	inherits := from.Key != j.Key && len(next.Work) > 0
+
+	return p.recordCheckpoint(j, func(r *events.JobCheckpoint) {
+		*r = events.JobCheckpoint{Saved: next.At, Afresh: next.Afresh, Inherited: r.Inherited || inherits}
+	})
 }
 
 // handOver makes the checkpoint of from that of the next launch of j, which would start afresh at now. It may be repeated.

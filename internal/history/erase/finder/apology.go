@@ -227,7 +227,7 @@ func (all answers) posted(mail mailID, long bool) bool {
 
 // isShared reports whether another sender waits for the answer that a message tells of.
 func (all answers) isShared(c *candidate) bool {
-	if c.firstChain != "" && all.recalled[c.firstChain] {
+	if (c.inherited && !c.own) || (c.firstChain != "" && all.recalled[c.firstChain]) {
 		return true
 	}
 

@@ -104,7 +104,7 @@ func (s *Search) classify(t Trace) *candidate {
 		return c
 	}
 	ofOther := stranger && !t.several || scopeKind == string(events.EraseSender)
-	c.foreign = !named && !t.merged && ofOther
+	c.foreign = !named && !t.merged && !t.inherited && ofOther
 	if stranger {
 		s.strangers[s.hash(scopeLink(t.Scope))], s.strangers[s.hash(scopeLink(conversationScope(t.Conversation)))] = true, true
 		s.share(t)

@@ -54,6 +54,8 @@ type Trace struct {
 	sources []link   // it belongs to whom all of these do
 	work    []string // keys of the rows, jobs and work that belong to whom it does
 
+	inherited bool // of a job: see events.JobCheckpoint
+
 	answer answerState
 	uses   []idUse // of mail, as far as the message says whose they are
 
@@ -370,6 +372,10 @@ func (t *Trace) job(j events.JobRecorded) {
 			t.Mail = append(t.Mail, id)
 			t.linkMail(id)
 		}
+	}
+	if j.Checkpoint.Inherited { // so it belongs to whom the conversation's checkpoints do
+		t.inherited = true
+		t.links = append(t.links, threadLink(t.Seat, j.Conversation))
 	}
 	if j.Taking != nil {
 		t.taking(j)
