@@ -55,30 +55,45 @@ func DecodeCheckpoint(blob []byte) (c Checkpoint) {
 	return c
 }
 
-// KeepsCheckpoint reports whether j has failed with saved work, which stays for its issue's next job for as long as its record does.
-func KeepsCheckpoint(j Record) bool {
-	ofIssue := j.Push.Ref != "" && !IsProposal(j) && j.Conversation != "" // an erasure takes its conversation
+// KeepsCheckpoint reports whether j has failed with saved work, which stays for the next job for as long as its record does.
+func KeepsCheckpoint(j Record) bool { return mayBeContinued(j) && !j.Checkpoint.Saved.IsZero() }
+
+// mayBeContinued reports whether j has failed, and a later job of its conversation could go on with its work.
+func mayBeContinued(j Record) bool {
+	hasNext := j.Push.Ref != "" && j.Conversation != "" // an erasure takes its conversation
 	failed := j.Outcome != "" && RunOf(j).Failed && !j.Push.Pushed
 	unwanted := j.End == events.JobCancelled || j.End == events.JobSeatRemoved
 
-	return ofIssue && failed && !unwanted && !j.Checkpoint.Saved.IsZero()
+	// No later proposal starts from the branch of this one. And nobody tells a schedule's next run to undo what was refused.
+	alone := IsProposal(j) && (j.Push.Old != "" || j.Schedule != "")
+
+	return hasNext && failed && !unwanted && !alone
 }
 
 // sayKept tells those who read why j has failed what becomes of its work.
 func sayKept(j Record) Record {
+	say := func(sentence string) { j.Why = strings.TrimSuffix(j.Why, ".") + ". " + sentence + "." }
+
+	if mayBeContinued(j) && j.Checkpoint.Skipped != "" {
+		say("The newest work is not kept, because " + j.Checkpoint.Skipped)
+	}
 	if KeepsCheckpoint(j) {
-		j.Why = strings.TrimSuffix(j.Why, ".") + ". The saved work is kept for seven days, and this issue's next run starts from it."
+		say("The saved work is kept for seven days. The next run in this conversation starts from it, " +
+			"unless somebody has changed the branch or rewritten its base")
 	}
 
 	return j
 }
 
 // Predecessor returns the job that has last worked on the branch ref of a repository for the issue of j, if it keeps a checkpoint.
+// Each proposal has a branch of its own, and anybody can name its conversation, so it follows the last one for the same customer.
 func Predecessor(jobs []*Record, j Record, repository, ref string) (last Record, found bool) {
+	j.Push.Ref = ref
 	for _, other := range jobs {
-		sameIssue := other.Conversation == j.Conversation && other.Push.Ref == ref
+		sameCustomer := other.Sender == j.Sender && other.Baggage.Party == j.Baggage.Party
+		sameWork := other.Push.Ref == ref || (IsProposal(j) && IsProposal(*other) && sameCustomer)
 		sameRepository := other.Spec != nil && other.Spec.Repository != nil && other.Spec.Repository.URL == repository
-		if sameIssue && sameRepository && other.Created.After(last.Created) {
+		if other.Conversation == j.Conversation && sameWork && sameRepository && other.Created.After(last.Created) {
 			last = *other
 		}
 	}
@@ -94,6 +109,7 @@ func HandOver(j Record, stored Checkpoint, now events.JobPush) Checkpoint {
 
 	// An older one was not handed over to the last launch, so it may have what a lost launch did after its loss.
 	usable := len(stored.Work) > 0 && stored.Launch >= j.Sandbox.Launch
+	retry := j.Outcome == "" // otherwise the launch is that of the next job
 	var why string
 	switch {
 	case stored.Launch == c.Launch && !usable: // an earlier try at this launch has decided
@@ -102,11 +118,12 @@ func HandOver(j Record, stored Checkpoint, now events.JobPush) Checkpoint {
 		why = AfreshNone
 	case !usable:
 		why = AfreshGone
-	case stored.Push.Ref != now.Ref || stored.Push.Old != now.Old:
+	case (retry && stored.Push.Ref != now.Ref) || stored.Push.Old != now.Old:
 		why = AfreshMoved
-	case j.Push.New != "" && stored.Push.Start != now.Start: // the forge may refuse all work from that start, as behind
+	case retry && j.Push.New != "" && stored.Push.Start != now.Start: // the forge may refuse all work from that start, as behind
 		why = AfreshRefused
 	default:
+		c.Push.Ref = now.Ref
 		return c
 	}
 

@@ -86,6 +86,38 @@ func TestOnlyTheIssuesLastRunHandsItsWorkOn(t *testing.T) {
 	}
 }
 
+func TestAProposalFollowsOnlyItsCustomersLastOne(t *testing.T) {
+	refOf := func(j *job.Record) string { return "refs/heads/" + job.ProposalBranch(j.Handle, j.ID()) }
+	for name, change := range map[string]func(last, next *job.Record){
+		"":                     func(_, _ *job.Record) {},
+		"another sender":       func(last, _ *job.Record) { last.Sender = "chat:lee" },
+		"another party":        func(last, _ *job.Record) { last.Baggage.Party = "lee" },
+		"another conversation": func(last, _ *job.Record) { last.Conversation = "chat" },
+		"a schedule's":         func(last, _ *job.Record) { last.Schedule = "nightly" },
+		"partly pushed":        func(last, _ *job.Record) { last.Push.Old = "half" },
+		"after an issue's job": func(last, _ *job.Record) { last.Push.Ref = "issue" },
+		"before one":           func(_, next *job.Record) { next.Push.Ref = "issue" },
+	} {
+		last := failedOnIssue(events.RowKey("last"), time.Unix(1000, 0))
+		next := failedOnIssue(events.RowKey("next"), time.Unix(2000, 0))
+		last.Push.Ref = refOf(last)
+		next.Push.Ref = refOf(next)
+		change(last, next)
+
+		if _, found := job.Predecessor([]*job.Record{last}, *next, "shop", next.Push.Ref); found != (name == "") {
+			t.Errorf("%q: found is %t", name, found)
+		}
+	}
+}
+
+// Or the erasure of the person whose work it has would spare it.
+func TestAQuestionLeavesAJobInherited(t *testing.T) {
+	j := job.Record{Checkpoint: events.JobCheckpoint{Inherited: true}}
+	if !job.AskAfterPush(j, 0, time.Unix(1000, 0)).Checkpoint.Inherited {
+		t.Error("the job has forgotten it")
+	}
+}
+
 func TestNewerJobsCrowdOutNoKeptCheckpoint(t *testing.T) {
 	began := time.Unix(1000, 0)
 	cancelled := failedOnIssue("cancelled", began.Add(time.Minute)) // only it says that the kept work is not wanted

@@ -344,7 +344,7 @@ func Expired(jobs []*Record, now time.Time) (keys []string) {
 	ended := slices.DeleteFunc(slices.Clone(jobs), func(j *Record) bool { return j.State != events.JobEnded })
 	slices.SortFunc(ended, func(a, b *Record) int { return b.Since.Compare(a.Since) })
 
-	// If a later job of its issue went first, a kept checkpoint would be handed on again. The store for files bounds those.
+	// If a later job of its conversation went first, a kept checkpoint would be handed on again. The store for files bounds those.
 	keeping := map[string]bool{}
 	for _, j := range ended {
 		if KeepsCheckpoint(*j) {

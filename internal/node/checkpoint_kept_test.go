@@ -1,11 +1,13 @@
 package node_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/internal/job/gitmirror"
 	"github.com/seat-tenure/tenure/internal/job/gitmirror/mirrortest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
@@ -26,6 +28,12 @@ func TestTheNextJobOfAnIssueStartsFromTheFailedOne(t *testing.T) {
 			d.fix()
 			d.expectReply(firstIssue, "a protected path. The saved work is kept")
 			d.on(mirrortest.Stage, nil)
+		},
+		"the forge declines its push": func(d *keepingDesk) {
+			d.failAt(mirrortest.Push, fmt.Errorf("%w: a hook", gitmirror.ErrRejected))
+			d.fix()
+			d.expectReply(firstIssue, "a hook. The saved work is kept")
+			d.on(mirrortest.Push, nil)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -80,10 +88,7 @@ func TestKeptWorkIsErased(t *testing.T) {
 				d.fail()
 
 				// The job of another writer gets a copy, and keeps that.
-				d.hub.Do(func() { d.hub.Rights["bob"] = "write" })
-				d.hub.Comment(d.issue, "bob", "Try again.")
-				d.awaitJob(firstIssue)
-				d.expectRunning("b:" + firstIssue)
+				d.bobComments()
 				d.expectRetry(d.current(), "main", earlyWork, "")
 				if sender := d.job(firstIssue).Sender; !strings.HasSuffix(sender, "bob") {
 					t.Fatalf("the second job is for %s", sender)
@@ -93,6 +98,55 @@ func TestKeptWorkIsErased(t *testing.T) {
 				d.erase(who)
 				d.Until(d.shop().erased)
 				d.expectStored(earlyWork, false)
+			})
+		})
+	}
+}
+
+func TestKeptWorkNeverReplacesAPersonsCommit(t *testing.T) {
+	atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
+		d.save(1, earlyWork)
+		d.fail()
+		d.expectReply(firstIssue, "unless somebody has changed the branch")
+
+		d.remote.Commit(firstBranch, "hers")
+		d.comment()
+		d.expectRetry(d.current(), "main+hers", "", job.AfreshMoved)
+	})
+}
+
+func TestWorkThatNoJobCanContinueIsNotPromised(t *testing.T) {
+	atKeepingDesk(t, func(t *testing.T, d *keepingDesk) {
+		for range 3 {
+			d.retryAfter(d.dropSandbox)
+		}
+		d.save(1, earlyWork)
+		d.remote.Commit(firstBranch, "hers")
+		d.fix()
+
+		d.expectReply(firstIssue, "allows no further launch")
+		if why := d.job(firstIssue).Why; strings.Contains(why, "kept") {
+			t.Errorf("the job says %q", why)
+		}
+		d.Advance(time.Minute)
+		d.expectStored(earlyWork, false)
+	})
+}
+
+func TestTheReplySaysWhichWorkIsNotKept(t *testing.T) {
+	const tooLarge = "the work takes more than 8 MiB"
+	for older, want := range map[string]string{
+		"":        "The newest work is not kept, because " + tooLarge + `."`,
+		earlyWork: "The newest work is not kept, because " + tooLarge + ". The saved work is kept",
+	} {
+		t.Run(older, func(t *testing.T) {
+			atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
+				if older != "" {
+					d.save(1, older)
+				}
+				d.keeperWrites(sandbox.CheckpointState{Skipped: tooLarge}, older)
+				d.exit(firstIssue, sandbox.Status{ExitCode: 1})
+				d.expectReply(firstIssue, want)
 			})
 		})
 	}

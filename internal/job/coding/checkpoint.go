@@ -24,20 +24,17 @@ const (
 )
 
 // checkpointGroup is among the sessions of the job's first mail (see session.Name), so it counts, expires and is erased as those
-// do. Its scope keeps it apart from an agent's session, and from an earlier job on the same mail. The work on an issue may have come from
-// the job of somebody else who has written there, so her erasure must find it too.
+// do. Its scope keeps it apart from an agent's session, and from an earlier job on the same mail. The work may have come from
+// the job of somebody else who has written in the conversation, so her erasure must find it too.
 func checkpointGroup(j job.Record) blob.Group {
 	var first string
 	if len(j.Mail) > 0 {
 		first = cmp.Or(j.Mail[0].EventIDs...)
 	}
 
-	g := blob.Group{Kind: blob.Sessions, Seat: j.Handle, Scope: fmt.Sprint(j.ID(), ".", j.Created.UnixNano()), ID: "mail:" + first}
-	if !job.IsProposal(j) {
-		g.Conversation = j.Conversation
-	}
+	scope := fmt.Sprint(j.ID(), ".", j.Created.UnixNano())
 
-	return g
+	return blob.Group{Kind: blob.Sessions, Seat: j.Handle, Scope: scope, ID: "mail:" + first, Conversation: j.Conversation}
 }
 
 // readCheckpoint returns the stored checkpoint of j, which is zero if it is absent or damaged, and the version for a swap.

@@ -69,7 +69,12 @@ func (l *Launcher) publish(ctx context.Context, j job.Record) error {
 		return err
 	case needsRedo(err):
 		p.forgetSetbacks()
-		return p.record(ctx, func(j *job.Record) { *j = job.Redo(*j, err.Error(), utcNow()) })
+		return p.record(ctx, func(j *job.Record) {
+			if errors.Is(err, errBranchMoved) || errors.Is(err, errBaseChanged) { // no launch can go on from that work
+				j.Checkpoint.Saved = time.Time{}
+			}
+			*j = job.Redo(*j, err.Error(), utcNow())
+		})
 	case errors.Is(err, errTaken): // for as long as she likes
 		p.forgetSetbacks()
 		p.explain(ctx, err)
