@@ -325,3 +325,30 @@ func (f *resumableFleet) checkWork(task *resumableTask) {
 		f.t.Errorf("%s has work of its first launch until %v; that was saved at %v, and lost at %v", task.name, time.Unix(last, 0), task.saved, task.lost)
 	}
 }
+
+// TestForgeKeepsTheWorkOfAFailedRun: one run commits and exits with 1. The next adds a commit, and fails in a conflict with the
+// base branch, which has moved. The third changes nothing, and pushes both commits.
+func TestForgeKeepsTheWorkOfAFailedRun(t *testing.T) {
+	f := newForgeFleet(t)
+	f.start(f.company())
+
+	const commit = `git add -A; git commit -qm Work; echo "made $(git rev-parse HEAD)"; `
+	issue := f.label("Keep a list", "run: echo first >work; "+commit+"exit 1")
+	f.awaitReply(issue, 1, "exited with code 1", "kept for seven days")
+
+	f.forge.Must("team", "POST", "contents/work", map[string]string{"branch": "main", "content": "dGhlaXJzCg=="}, nil)
+	f.comment("ada", issue, "run: echo second >>work; "+commit+"git merge -q origin/main")
+	f.awaitReply(issue, 2, "exited with code 1", "kept for seven days", "CONFLICT")
+
+	var made []string
+	for _, reply := range f.replies(issue) {
+		_, rest, _ := strings.Cut(reply, "made ")
+		made = append(made, rest[:min(len(rest), 40)])
+	}
+
+	f.comment("ada", issue, "run: git checkout -q briefs")
+	f.awaitReply(f.awaitPull(issue).Number, 1, "Pushed ", "went on from the work that was saved")
+	f.finish()
+	f.wantFile(branchOfIssue(issue), "work", "first\nsecond\n")
+	f.wantHistory(issue, made)
+}
