@@ -73,3 +73,12 @@ func TestWorkIsRestoredForAnotherBranch(t *testing.T) {
 		}
 	}
 }
+
+func TestAConflictThatCannotBeTakenBackIsNotSaved(t *testing.T) {
+	r := newRig(t, plain)
+	s := r.begin()
+	s.Supervise(functions + "{ " + endings["binary"].command + "echo 2 >b; touch .git/refs/stash.lock; exit 1; } >/dev/null 2>&1")
+	if r.checkpoint() != nil || !strings.Contains(s.Skipped, "conflict") {
+		t.Errorf("got %+v", s.Saving)
+	}
+}
