@@ -59,6 +59,7 @@ type Client struct {
 	session   sdk.SessionId
 	prompting bool // before that, updates replay the session's history
 	progress  progress
+	delegated bool // see Result.Delegated
 }
 
 // NewClient returns a client that works until ctx ends. The caller must close it.
@@ -158,6 +159,8 @@ type Result struct {
 	Acted  bool   // it has used a tool
 	Denied []string
 	Usage  Usage
+
+	Delegated bool // a sub-agent has announced a call that acts, which no Use need show
 }
 
 // Prompt has the agent work, and waits until it has finished. done reports whether it has given its answer through a
@@ -192,6 +195,7 @@ func (c *Client) Prompt(ctx context.Context, text string, done func() bool, stop
 	result.Cut = p.incomplete()
 	result.Acted = p.uses > 0
 	result.Denied = p.denied
+	result.Delegated = c.delegated
 	result.Usage.SessionUSD = p.usd
 
 	return result, err
@@ -226,6 +230,10 @@ func stopError(reason sdk.StopReason) error {
 
 // update takes in a notification. Those of other sessions are its sub-agents'.
 func (c *Client) update(ctx context.Context, n sdk.SessionNotification) {
+	if t := n.Update.ToolCall; t != nil && c.prompting && n.SessionId != c.session {
+		call := toolCall{kind: t.Kind, ofSeat: titleNamesSeat(t.Title, t.Kind, c.config.Tools)}
+		c.delegated = c.delegated || call.acts()
+	}
 	if !c.prompting || n.SessionId != c.session {
 		return
 	}

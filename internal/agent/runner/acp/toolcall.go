@@ -27,7 +27,7 @@ type Use struct {
 	Result       string
 	Error        string // "" if it succeeded
 	Began, Ended time.Time
-	Command      bool // it runs a command
+	Acts         bool // see toolCall.acts
 	Denied       bool // the agent asked for permission, and got none
 }
 
@@ -125,6 +125,12 @@ func (t *toolCall) kindName() string {
 	return string(sdk.ToolKindOther)
 }
 
+// acts reports whether the call may have effects that the agent's folder does not show. The tools of an agent's own MCP
+// servers have no kind.
+func (t *toolCall) acts() bool {
+	return !t.ofSeat && (t.kind == sdk.ToolKindExecute || t.kindName() == string(sdk.ToolKindOther))
+}
+
 // toolName never returns the title, which has the call's arguments.
 func (t *toolCall) toolName() string { return cmp.Or(t.name, t.kindName()) }
 
@@ -137,7 +143,7 @@ func (t *toolCall) begin() (first bool) {
 // end returns the use. failure is "" for one that succeeded.
 func (t *toolCall) end(failure string, now time.Time) Use {
 	t.ended = true
-	use := Use{Tool: t.toolName(), Args: t.input, Error: failure, Began: t.began, Ended: now, Command: t.kind == sdk.ToolKindExecute}
+	use := Use{Tool: t.toolName(), Args: t.input, Error: failure, Began: t.began, Ended: now, Acts: t.acts()}
 	if use.Args == nil {
 		use.Args, _ = json.Marshal(map[string]string{"title": t.title}) // texts always encode
 	}

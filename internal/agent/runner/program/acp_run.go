@@ -115,7 +115,7 @@ func (r *acpRun) Began(tool string) { r.preview.Step(runner.Clip(tool, runner.Ma
 
 // Used implements acp.Observer.
 func (r *acpRun) Used(use acp.Use) {
-	if !use.Denied && (use.Command || actsOutside(use.Tool)) {
+	if !use.Denied && (use.Acts || actsOutside(use.Tool)) {
 		r.calls.Acted()
 	}
 
@@ -164,6 +164,9 @@ func (r *acpRun) charge(result acp.Result, failure error) {
 		u.attempt.Unreported()
 	}
 	u.denied, u.acted = result.Denied, result.Acted
+	if result.Delegated {
+		r.calls.Acted()
+	}
 	if e, is := errors.AsType[*acp.AgentError](failure); is { // the protocol has no code for a limit
 		u.limited = e.Code == http.StatusTooManyRequests || e.Code == http.StatusPaymentRequired || codexLimit.MatchString(e.Message)
 	}

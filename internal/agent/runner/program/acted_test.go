@@ -48,6 +48,10 @@ func TestAShellCommandIsAnOutsideCall(t *testing.T) {
 
 func TestACommandOfAnACPAgentIsAnOutsideCall(t *testing.T) {
 	t.Parallel()
+	delegated := func(fields string) string {
+		return `raw {"jsonrpc":"2.0","method":"session/update","params":{"sessionId":"sub","update":{"sessionUpdate":"tool_call","toolCallId":"1",` + fields + `}}}`
+	}
+
 	for name, c := range map[string]struct {
 		step   string
 		permit []string
@@ -57,6 +61,11 @@ func TestACommandOfAnACPAgentIsAnOutsideCall(t *testing.T) {
 		"denied":         {askToExecute, nil, false},
 		"without asking": {`update {"sessionUpdate":"tool_call","toolCallId":"1","title":"ls","kind":"execute"}`, nil, true},
 		"a read":         {`update {"sessionUpdate":"tool_call","toolCallId":"1","title":"a","kind":"read","status":"completed"}`, nil, false},
+
+		"its own server":        {`update {"sessionUpdate":"tool_call","toolCallId":"1","title":"bank_pay","status":"completed"}`, nil, true},
+		"a sub-agent's command": {delegated(`"title":"ls","kind":"execute"`), nil, true},
+		"a sub-agent's server":  {delegated(`"title":"bank_pay","kind":"other"`), nil, true},
+		"a sub-agent's read":    {delegated(`"title":"a","kind":"read"`), nil, false},
 	} {
 		agent, req := acpAgent(t, c.step, "exit")
 		agent.Permit = c.permit
