@@ -39,7 +39,7 @@ func (r *Reader) Background(ctx context.Context, j job.Record) (b job.Background
 		return b, err
 	}
 	if turns := r.leadingTurns(ctx, j); len(turns) > 0 {
-		if mail := mailIn(turns[0]); len(mail) > 0 {
+		if mail := mailIn(turns[0]); len(mail) > 0 && mail[0].Type != events.JobFinished { // else the work began earlier
 			b.Message = wordsOfMail(mail, false)
 			if len(turns) > 1 {
 				b.Sender, b.SenderName = mail[0].Sender, mail[0].SenderName
