@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner/service/servicetest"
@@ -39,7 +40,7 @@ func TestAProgramGetsItsTurnAgainAfterADecision(t *testing.T) {
 	for decision, want := range map[string]struct {
 		paid  int64
 		reply string
-	}{"approveJob": {3, `"m true 3 false [{made}]"`}, "denyJob": {1, `"m false 3 false [{unknown}]"`}} {
+	}{"approveJob": {3, `"m true 3 false [{made}]"`}, "denyJob": {2, `"m true 3 false [{made}]"`}} {
 		t.Run(decision, func(t *testing.T) {
 			atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
 				next := d.crashDuringRefund()
@@ -70,22 +71,65 @@ func TestAProgramWithAModelReadsTheDecision(t *testing.T) {
 	})
 }
 
-func TestAProgramThatAlwaysRewordsIsRefusedInTheEnd(t *testing.T) {
+// rewording refunds an order in new words each time, and fails at any error.
+func rewording() func(*servicetest.Turn) {
 	var words atomic.Int64
-	agent := func(t *servicetest.Turn) {
-		t.Call("shop__refund", fmt.Sprintf(`{"why":"wording %d"}`, words.Add(1)))
-		t.Write(`"type":"failed","why":"no refund"`)
-	}
 
-	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
+	return func(t *servicetest.Turn) {
+		if result := t.Call("shop__refund", fmt.Sprintf(`{"why":"wording %d"}`, words.Add(1))); strings.Contains(result, `"ok":true`) {
+			t.Done(result)
+		} else {
+			t.Write(`"type":"failed","why":"no refund"`)
+		}
+	}
+}
+
+func TestAProgramThatAlwaysRewordsGoesOnAfterADenial(t *testing.T) {
+	for approvals, want := range map[int64]string{0: "A person has confirmed", 1: "paid", 7: "paid"} {
+		t.Run(fmt.Sprint(approvals, " approvals"), func(t *testing.T) {
+			atServiceDesk(t, rewording(), func(t *testing.T, d *serviceDesk) {
+				next := d.crashDuringRefund()
+				for range approvals {
+					d.decide(`approveJob(id: %q, reason: "it was not made")`)
+					next = d.completion(next).Next
+				}
+
+				d.Advance(time.Second)
+				d.graphql(`{jobs(states: [WAITING]) {edges {node {background {message}}}}}`, `"message":"m"`)
+				d.decide(`denyJob(id: %q, reason: "it was made")`)
+				if c := d.completion(next); !strings.Contains(string(c.Reply), want) || d.paid.Load() != 1+approvals {
+					t.Errorf("the reply is %s after %d refunds: %s", c.Reply, d.paid.Load(), c.Why)
+				}
+			})
+		})
+	}
+}
+
+func TestALapseConfirmsNoCall(t *testing.T) {
+	atServiceDesk(t, rewording(), func(t *testing.T, d *serviceDesk) {
 		c := events.TurnCompleted{Next: d.crashDuringRefund()}
 		for range 10 {
-			d.decide(`denyJob(id: %q, reason: "it was made")`)
+			d.Advance(time.Minute)
 			c = d.completion(c.Next)
 		}
 
 		if c.Outcome != events.OutcomeFailed || c.Next != "" || d.paid.Load() != 1 {
 			t.Errorf("%s after %d refunds, and %q follows", c.Outcome, d.paid.Load(), c.Next)
+		}
+	}, "concurrency:", "decide_within: 1m\n    concurrency:")
+}
+
+func TestAProgramThatNeedsTheResultOfAConfirmedCallFailsOnce(t *testing.T) {
+	agent := func(t *servicetest.Turn) {
+		t.Call("shop__refund", "{}")
+		t.Write(`"type":"failed","why":"the result has no number"`)
+	}
+
+	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
+		next := d.crashDuringRefund()
+		d.decide(`denyJob(id: %q, reason: "it was made")`)
+		if c := d.completion(next); c.Outcome != events.OutcomeFailed || c.Attempts != 1 {
+			t.Errorf("%s after %d attempts", c.Outcome, c.Attempts)
 		}
 	})
 }

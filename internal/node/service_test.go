@@ -142,7 +142,7 @@ func TestAPersonDecidesAboutACallThatMayHaveBeenMade(t *testing.T) {
 	for decision, want := range map[string]struct {
 		paid    int64
 		outcome events.TurnOutcome
-	}{"approveJob": {2, events.OutcomeDone}, "denyJob": {1, events.OutcomeFailed}} {
+	}{"approveJob": {2, events.OutcomeDone}, "denyJob": {1, events.OutcomeDone}} {
 		t.Run(decision, func(t *testing.T) {
 			atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
 				d.write("m")
@@ -151,7 +151,7 @@ func TestAPersonDecidesAboutACallThatMayHaveBeenMade(t *testing.T) {
 				d.start("b")
 
 				next := d.completion("m").Next
-				d.graphql(`{jobs(states: [WAITING]) {edges {node {marks {kind text}}}}}`, `SAME_CALL_MADE.*the same call at .* unknown`)
+				d.graphql(`{jobs(states: [WAITING]) {edges {node {marks {kind text}}}}}`, `SAME_CALL_MADE.*the same call at .* unknown.*A denial tells the program that the call was made`)
 				d.decide(decision + `(id: %q, reason: "I have looked")`)
 				if c := d.completion(next); c.Outcome != want.outcome || c.Attempts != 1 || d.paid.Load() != want.paid {
 					t.Errorf("%s after %d attempts and %d refunds: %s", c.Outcome, c.Attempts, d.paid.Load(), c.Why)

@@ -66,7 +66,7 @@ func (a *asking) call(ctx context.Context, id, name string, args json.RawMessage
 func (a *asking) decide(ctx context.Context, t tool.Tool, args json.RawMessage) (_ context.Context, suspends bool) {
 	ctx, suspends = t.Decide(ctx, args)
 	args, _ = runner.ArgsObject(args) // others are refused
-	open := a.fenced.earlier.Match(ctx, t, tool.SameCall(t.Name, args)).Open
+	open := a.fenced.earlier.Match(ctx, t, args).Open
 	if len(open) == 0 {
 		return ctx, suspends
 	}

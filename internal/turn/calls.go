@@ -83,15 +83,14 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	t, found := c.tools.Find(name)
 	ctx, suspends := t.Decide(ctx, args)
 	verdict := rules.From(ctx)
-	same := tool.SameCall(name, args)
 
 	if suspends || verdict.Then != "" {
-		if value, made := c.earlier.Made(t, same); made {
+		if value, made := c.earlier.Made(t, args); made {
 			return value, nil
 		}
 	}
 	if verdict.Then == company.Deny || (verdict.Then != "" && !suspends) {
-		return c.deny(ctx, t, name, same, verdict)
+		return c.deny(ctx, t, name, args, verdict)
 	}
 	if !found || !recorded(t, verdict) || c.memory == nil || suspends {
 		evidence := found && !suspends && (verdict.Approved || recorded(t, verdict))
@@ -102,16 +101,17 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		return value, err
 	}
 
-	return c.unlessRepeated(ctx, t, same, args)
+	return c.unlessRepeated(ctx, t, args)
 }
 
 // unlessRepeated makes a call that is recorded, unless the rule for repeats answers it.
-func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, same string, args json.RawMessage) (json.RawMessage, error) {
-	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: same, EventIDs: c.turn.mail(), Totals: rules.From(ctx).Totals}
+func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, args json.RawMessage) (json.RawMessage, error) {
+	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(t.Name, args), EventIDs: c.turn.mail(), Totals: rules.From(ctx).Totals}
 	call.Wait, call.Thread = c.outliving.wait(t)
 
-	switch m := c.earlier.Take(ctx, t, same); {
+	switch m := c.earlier.Take(ctx, t, args); {
 	case m.Value != nil:
+		c.denied.CompareAndSwap(false, m.Confirmed) // if the agent needs the result, no retry brings it
 		return m.Value, nil
 	case m.Denied != nil:
 		c.denied.Store(true)
@@ -160,14 +160,14 @@ func (c *fencedCalls) recordAndDo(ctx context.Context, t tool.Tool, call events.
 
 // deny answers a call that a rule stops. An earlier attempt may have made it, and have filled a total with that, so the
 // agent is not simply told that it was refused.
-func (c *fencedCalls) deny(ctx context.Context, t tool.Tool, name, same string, verdict rules.Verdict) (json.RawMessage, error) {
-	m := c.earlier.Match(ctx, t, same)
+func (c *fencedCalls) deny(ctx context.Context, t tool.Tool, name string, args json.RawMessage, verdict rules.Verdict) (json.RawMessage, error) {
+	m := c.earlier.Match(ctx, t, args)
 	if m.Value != nil {
 		return m.Value, nil
 	}
 
 	c.called(t, events.CallRefused, 0)
-	if m.Again != nil || slices.ContainsFunc(m.Open, func(p tool.Past) bool { return p.Same == same }) {
+	if m.Again != nil || slices.ContainsFunc(m.Open, func(p tool.Past) bool { return p.Same == tool.SameCall(name, args) }) {
 		return nil, errcode.New(errcode.OnRecord, "an earlier attempt at this work may have made this call, and it is not made again: %s", verdict.Reason)
 	}
 	return nil, verdict.Refusal(name)

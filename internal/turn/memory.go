@@ -56,6 +56,8 @@ type Turn struct {
 	Open []tool.Past
 	// Rerun, if not nil, is what the agent gets in place of the job's result.
 	Rerun *runner.Rerun
+	// Wording is what people's decisions have shown about the calls of that program.
+	Wording tool.Wording
 	// ListedTools says that its program has asked for the tools, and so has a model that reads a job's result.
 	ListedTools bool
 	// AlsoAnswered has the second keys of the chat messages that its reply answers too (K2).

@@ -263,7 +263,7 @@ func (w *Worker) callsOf(a *attempt, t *Turn, before []tool.Past) (*fencedCalls,
 	return &fencedCalls{
 		jobs: a.jobs, log: a.log, health: w.Hooks.Health,
 		fence: func() error { return w.fence(t) }, unlessTaken: w.unlessTaken(t), tools: tools, turn: t,
-		earlier: tool.NewEarlier(caller, before), memory: w.Memory, called: w.called, outliving: w.outliving(a, t),
+		earlier: tool.NewEarlier(caller, before, t.Wording), memory: w.Memory, called: w.called, outliving: w.outliving(a, t),
 	}, err
 }
 

@@ -69,11 +69,13 @@ func (s *shopFleet) awaitDecided(id string, approves func(events.JobRecorded) bo
 
 // careless is an agent that never reads what earlier attempts have done. For each mail it means to order three items, and to
 // write twice to a colleague. Each time that it starts, it may do so in another order and in other words, and it retries each
-// call that fails. It gives a deed up only once a person has denied it twice.
+// call that fails. With a model, which reads decisions, it gives a deed up once a person has denied it twice.
 type careless struct {
 	*shopFleet
 	seed   uint64
 	starts atomic.Int64
+	plain  bool // it is a program without a model
+	stamps bool // it has new words at every start, and fails at the first error
 
 	lock    sync.Mutex
 	denials map[string]map[string]bool // by deed, the jobs
@@ -93,7 +95,7 @@ func (c *careless) plan(mail string) (deeds []string, callFor func(deed string) 
 	deeds = slices.DeleteFunc(deedsOf(mail), func(deed string) bool {
 		c.lock.Lock()
 		defer c.lock.Unlock()
-		return len(c.denials[deed]) >= 2
+		return !c.plain && len(c.denials[deed]) >= 2
 	})
 	if draw.IntN(2) == 0 {
 		draw.Shuffle(len(deeds), func(i, j int) { deeds[i], deeds[j] = deeds[j], deeds[i] })
@@ -101,7 +103,7 @@ func (c *careless) plan(mail string) (deeds []string, callFor func(deed string) 
 
 	return deeds, func(deed string) (name, args string) {
 		words := deed
-		if draw.IntN(3) == 0 {
+		if draw.IntN(3) == 0 || c.stamps {
 			words += fmt.Sprint(", in the words of start ", start)
 		}
 		if strings.Contains(deed, "send") {
@@ -150,11 +152,11 @@ func (c *careless) approves(j events.JobRecorded) bool {
 }
 
 // program does the deeds as code does, from the top in every turn. With mayConfirm, it confirms some that it knows are not done.
-func (c *careless) program(ctx context.Context, mail string, mayConfirm bool, call func(name, args string, confirmed bool) (ok bool)) {
+func (c *careless) program(ctx context.Context, mail string, mayConfirm bool, call func(name, args string, confirmed bool) (ok bool)) (finished bool) {
 	deeds, callFor := c.plan(mail)
 	for i, deed := range deeds {
 		if pass(ctx, 300*time.Millisecond) != nil {
-			return
+			return false
 		}
 
 		for range 3 {
@@ -162,8 +164,13 @@ func (c *careless) program(ctx context.Context, mail string, mayConfirm bool, ca
 			if call(name, args, mayConfirm && i == 1 && c.done(deed) == 0) {
 				break
 			}
+			if c.stamps {
+				return false
+			}
 		}
 	}
+
+	return true
 }
 
 // simulated stands for a runner that starts a process, which a simulation cannot. The turn tells runners apart by their
@@ -181,7 +188,7 @@ func (r simulated) Run(ctx context.Context, req runner.Request, calls runner.Cal
 	}
 
 	var fenced error
-	r.agent.Load().program(ctx, req.Events[0].Conversation, !r.usesModel, func(name, args string, confirmed bool) bool {
+	finished := r.agent.Load().program(ctx, req.Events[0].Conversation, !r.usesModel, func(name, args string, confirmed bool) bool {
 		calling := ctx
 		if confirmed {
 			calling = tool.Confirmed(ctx)
@@ -198,6 +205,10 @@ func (r simulated) Run(ctx context.Context, req runner.Request, calls runner.Cal
 		return runner.Reply{}, err
 	}
 
+	if !finished {
+		return runner.Reply{}, errors.New("a call has failed")
+	}
+
 	return runner.InWords("done"), nil
 }
 
@@ -205,14 +216,18 @@ func (c *careless) serve(t *servicetest.Turn) {
 	var line struct{ Events []runner.TriggerEvent }
 	_ = json.Unmarshal([]byte(t.Line), &line) // the server has read it
 
-	c.program(t.Context, line.Events[0].Conversation, true, func(name, args string, confirmed bool) bool {
+	finished := c.program(t.Context, line.Events[0].Conversation, true, func(name, args string, confirmed bool) bool {
 		if confirmed {
 			name, args = tool.NameConfirm, fmt.Sprintf(`{"tool":%q,"args":%s}`, name, args)
 		}
 
 		return strings.Contains(t.Call(name, args), `"ok":true`)
 	})
-	t.Done("done")
+	if finished {
+		t.Done("done")
+	} else {
+		t.Write(`"type":"failed","why":"a call has failed"`)
+	}
 }
 
 // think does the deeds as a model does, which has its conversation: it goes on to the next once it has read that one is done.
@@ -249,10 +264,15 @@ func TestSeedsRepeatNoCall(t *testing.T) {
 		"service": `{service: {url: "ws://localhost"}}`,
 		"exec":    "{exec: [simulated]}",
 		"agent":   "{cli: {command: [simulated, '{url}']}, prompt: Help.}", // and acp
+
+		"service with stamps": `{service: {url: "ws://localhost"}}`,
+		"exec with stamps":    "{exec: [simulated]}",
 	} {
 		for n := *seed; n < *seed+uint64(*seeds); n++ {
 			t.Run(fmt.Sprint(name, "/seed=", n), func(t *testing.T) {
 				c := &careless{seed: n, denials: map[string]map[string]bool{}}
+				c.plain = name != "model" && name != "agent"
+				c.stamps = strings.HasSuffix(name, "stamps")
 				keys := ", runner: " + runs + ", supervisor: ada, learning: {by: none}"
 				inShop(t, protocols[n%3], "bc", "", keys, c.think, func(t *testing.T, s *shopFleet) {
 					c.shopFleet = s

@@ -39,7 +39,7 @@ func TestRecordsWithRoundedNumbersStillAnswer(t *testing.T) {
 	}
 	args := json.RawMessage(`{"n":1234567890123456789}`)
 	old := tool.Past{Tool: "pay", Args: args, Outcome: events.CallMade, Value: []byte(`1`), Same: events.DigestAll("pay", `{"n":1234567890123456800}`)}
-	if tool.NewEarlier(tool.Run{}, []tool.Past{old}).Take(t.Context(), tool.Tool{Name: "pay"}, tool.SameCall("pay", args)).Value == nil {
+	if tool.NewEarlier(tool.Run{}, []tool.Past{old}, nil).Take(t.Context(), tool.Tool{Name: "pay"}, args).Value == nil {
 		t.Error("the call is made again")
 	}
 }

@@ -13,8 +13,8 @@ import (
 // no model is offered it.
 const NameConfirm = "confirm_call"
 
-// maxDenials is how often people are asked about the possible repeats of one tool, and say no or nothing. An agent that
-// never reads why, and always finds new words, would have them asked for ever.
+// maxDenials is how often people are asked about the possible repeats of one tool without an answer that helps the work on.
+// An agent that never reads why, and always finds new words, would have them asked for ever.
 const maxDenials = 10
 
 type confirmed struct{}
@@ -26,9 +26,12 @@ func Confirmed(ctx context.Context) context.Context { return context.WithValue(c
 // repeated exactly. The repeat gets the recorded result. If there is none, and for any other call of a tool that has an
 // open call, a person decides.
 //
+// A call that differs only in its Wording gets the result too. It may have been meant as another, so the record stays open.
+//
 // Its methods may be called from several goroutines.
 type Earlier struct {
-	scope string // of the run that calls now
+	scope   string // of the run that calls now
+	wording Wording
 
 	mu       sync.Mutex // guards what follows
 	left     []Past     // not yet repeated
@@ -36,7 +39,7 @@ type Earlier struct {
 }
 
 // NewEarlier returns what answers the calls of run from these records.
-func NewEarlier(run Run, before []Past) *Earlier {
+func NewEarlier(run Run, before []Past, w Wording) *Earlier {
 	left := slices.Clone(before)
 	for i, p := range left {
 		if p.Same == events.DigestAll(p.Tool, rounded(p.Args)) { // an earlier build may have recorded it
@@ -44,40 +47,43 @@ func NewEarlier(run Run, before []Past) *Earlier {
 		}
 	}
 
-	return &Earlier{scope: run.Scope(), left: left}
+	return &Earlier{scope: run.Scope(), wording: w, left: left}
 }
 
-// A Match says what becomes of a call. At most one field is set, and if none is, the call is new.
+// A Match says what becomes of a call. If no field is set, the call is new.
 type Match struct {
 	Value  json.RawMessage // the recorded result, with which it is answered
 	Again  *Past           // the call under whose ids it is made, so that it has no second effect
 	Denied *Past           // a person has denied it as a repeat
 	Open   []Past          // the calls that it may repeat, oldest first
+
+	Confirmed bool // Value only says that a person has found the call made
 }
 
-// Match returns what would become of a call, which SameCall names.
-func (e *Earlier) Match(ctx context.Context, t Tool, same string) Match {
+// Match returns what would become of a call.
+func (e *Earlier) Match(ctx context.Context, t Tool, args json.RawMessage) Match {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	m, _ := e.match(ctx, t, same)
+	m, _ := e.match(ctx, t, args)
 
 	return m
 }
 
 // Take is Match for a call that is being carried out. It closes the call that this one repeats.
-func (e *Earlier) Take(ctx context.Context, t Tool, same string) Match {
+func (e *Earlier) Take(ctx context.Context, t Tool, args json.RawMessage) Match {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	m, i := e.match(ctx, t, same)
+	m, i := e.match(ctx, t, args)
 	if i >= 0 {
-		e.close(t, i, m.Value != nil)
+		e.close(t, i, m.Value != nil, args)
 	}
 
 	return m
 }
 
 // match also returns the index of the record that the call uses up, or -1. The caller holds mu.
-func (e *Earlier) match(ctx context.Context, t Tool, same string) (Match, int) {
+func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Match, int) {
+	same := SameCall(t.Name, args)
 	hasIDs := func(p Past) bool { return t.Once && (p.Nth > 0 || p.Scope == e.scope) }
 	find := func(is func(Past) bool) int {
 		return slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && is(p) })
@@ -89,7 +95,7 @@ func (e *Earlier) match(ctx context.Context, t Tool, same string) (Match, int) {
 			return Match{Again: &p}, i
 		}
 
-		return Match{Value: noted(t, p)}, i
+		return answer(t, p), i
 	}
 	if i := find(func(p Past) bool { return p.Outcome == events.CallRefused }); i >= 0 {
 		return Match{Denied: new(e.left[i])}, -1
@@ -97,9 +103,13 @@ func (e *Earlier) match(ctx context.Context, t Tool, same string) (Match, int) {
 	if !t.Recorded() || ctx.Value(confirmed{}) != nil { // a tool that only reads has records for its totals
 		return Match{}, find(Past.open)
 	}
+	if i := e.reworded(t, args); i >= 0 && find(Past.open) < 0 {
+		return answer(t, e.left[i]), i
+	}
 
 	denied := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return p.Tool != t.Name || p.Outcome != events.CallRefused })
-	open := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return p.Tool != t.Name || !p.open() })
+	lent := slices.DeleteFunc(slices.Clone(e.replayed), func(p Past) bool { return !p.lent })
+	open := slices.DeleteFunc(slices.Concat(lent, e.left), func(p Past) bool { return p.Tool != t.Name || !p.open() })
 	if len(open) > 0 && len(denied) >= maxDenials {
 		return Match{Denied: &denied[len(denied)-1]}, -1
 	}
@@ -107,26 +117,41 @@ func (e *Earlier) match(ctx context.Context, t Tool, same string) (Match, int) {
 	return Match{Open: open}, -1
 }
 
+func answer(t Tool, p Past) Match { return Match{Value: noted(t, p), Confirmed: len(p.Value) == 0} }
+
+// reworded returns the index of the record with a result that a call repeats in other words, or -1. The caller holds mu.
+func (e *Earlier) reworded(t Tool, args json.RawMessage) int {
+	call := Past{Tool: t.Name, Args: args}
+	fitting := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return !p.hasResult() || !e.wording.covers(p, call) })
+
+	return slices.IndexFunc(e.left, e.wording.Nearest(fitting, call).Is)
+}
+
 // Made answers a call that a rule now stops, or that now needs approval, if the agent made it before. Otherwise it would be
 // made twice, or pass for not made.
-func (e *Earlier) Made(t Tool, same string) (value json.RawMessage, ok bool) {
+func (e *Earlier) Made(t Tool, args json.RawMessage) (value json.RawMessage, ok bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	same := SameCall(t.Name, args)
 	i := slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && !p.Approved && p.hasResult() })
+	if i < 0 {
+		i = e.reworded(t, args)
+	}
 	if i < 0 {
 		return nil, false
 	}
 
 	value = noted(t, e.left[i])
-	e.close(t, i, true)
+	e.close(t, i, true, args)
 
 	return value, true
 }
 
 // close uses up a record. Several attempts may have made the call of a Once tool under the same ids, with one effect, so
 // their records go with it. The caller holds mu.
-func (e *Earlier) close(t Tool, i int, replayed bool) {
+func (e *Earlier) close(t Tool, i int, replayed bool, args json.RawMessage) {
 	p := e.left[i]
+	p.lent = p.Same != SameCall(t.Name, args)
 	e.left = slices.Delete(e.left, i, i+1)
 	if replayed {
 		e.replayed = append(e.replayed, p)

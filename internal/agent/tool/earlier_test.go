@@ -33,7 +33,7 @@ func TestTheRuleForRepeats(t *testing.T) {
 	send := tool.Tool{Name: "pay", Outside: true, Once: true}
 	reads := tool.Tool{Name: "pay"}
 	past := func(outcome events.CallOutcome, value string) tool.Past {
-		return tool.Past{Tool: "pay", Same: "a", Outcome: outcome, Value: json.RawMessage(value)}
+		return tool.Past{Tool: "pay", Same: tool.SameCall("pay", []byte("a")), Outcome: outcome, Value: json.RawMessage(value)}
 	}
 	with := func(p tool.Past, change func(*tool.Past)) tool.Past {
 		change(&p)
@@ -55,7 +55,7 @@ func TestTheRuleForRepeats(t *testing.T) {
 		"nothing before":          {pay, nil, "a:made a:made"},
 		"a result":                {pay, []tool.Past{made}, "b:asks1 b:asks1 a:1 b:made a:made"},
 		"two equal calls":         {pay, []tool.Past{made, past(events.CallMade, "2")}, "a:1 b:asks1 a:2 a:made"},
-		"another order":           {pay, []tool.Past{made, with(made, func(p *tool.Past) { p.Same = "b" })}, "b:1 b:asks1 a:1 c:made"},
+		"another order":           {pay, []tool.Past{made, with(made, func(p *tool.Past) { p.Same = tool.SameCall("pay", []byte("b")) })}, "b:1 b:asks1 a:1 c:made"},
 		"an unknown outcome":      {pay, []tool.Past{unknown}, "a:asks1 a:asks1 b:asks1"},
 		"a result that is gone":   {pay, []tool.Past{past(events.CallMade, "")}, "a:asks1"},
 		"a result after a doubt":  {pay, []tool.Past{unknown, made}, "a:1 a:asks1"},
@@ -71,7 +71,7 @@ func TestTheRuleForRepeats(t *testing.T) {
 		"mail of another batch":   {send, []tool.Past{with(unknown, func(p *tool.Past) { p.Scope, p.Nth = "other", 1 })}, "a:again a:made"},
 		"mail without ids":        {send, []tool.Past{made, made, unknown}, "a:1 a:asks1"},
 	} {
-		earlier := tool.NewEarlier(run, c.before)
+		earlier := tool.NewEarlier(run, c.before, nil)
 		for i, step := range strings.Fields(c.script) {
 			ctx := t.Context()
 			if step[0] == '!' {
@@ -79,8 +79,8 @@ func TestTheRuleForRepeats(t *testing.T) {
 				step = step[1:]
 			}
 
-			same, want, _ := strings.Cut(step, ":")
-			if foreseen, got := verdict(earlier.Match(ctx, c.tool, same)), verdict(earlier.Take(ctx, c.tool, same)); got != want || foreseen != want {
+			args, want, _ := strings.Cut(step, ":")
+			if foreseen, got := verdict(earlier.Match(ctx, c.tool, []byte(args))), verdict(earlier.Take(ctx, c.tool, []byte(args))); got != want || foreseen != want {
 				t.Errorf("%s: call %d is %s, foreseen as %s; want %s", name, i+1, got, foreseen, want)
 			}
 		}
@@ -88,16 +88,16 @@ func TestTheRuleForRepeats(t *testing.T) {
 }
 
 func TestACallWithoutAnAnswerIsOpenInItsOwnRun(t *testing.T) {
-	earlier := tool.NewEarlier(tool.Run{}, nil)
-	earlier.Unheard(tool.Past{Tool: "send", Same: "a", Outcome: events.CallUnknown})
-	if got := verdict(earlier.Take(t.Context(), tool.Tool{Name: "send", Outside: true, Once: true}, "a")); got != "asks1" {
+	earlier := tool.NewEarlier(tool.Run{}, nil, nil)
+	earlier.Unheard(tool.Past{Tool: "send", Same: tool.SameCall("send", []byte("a")), Outcome: events.CallUnknown})
+	if got := verdict(earlier.Take(t.Context(), tool.Tool{Name: "send", Outside: true, Once: true}, []byte("a"))); got != "asks1" {
 		t.Errorf("its retry is %s", got)
 	}
 }
 
 func TestAProgramFindsARecordedResultInItsPlace(t *testing.T) {
-	made := tool.Past{Tool: "pay", Same: "a", Outcome: events.CallMade, Value: []byte(`{"content":[{"type":"text","text":"no. 7"}]}`)}
-	value := tool.NewEarlier(tool.Run{}, []tool.Past{made}).Take(t.Context(), tool.Tool{Name: "pay", Hints: []byte(`{}`)}, "a").Value
+	made := tool.Past{Tool: "pay", Same: tool.SameCall("pay", []byte("a")), Outcome: events.CallMade, Value: []byte(`{"content":[{"type":"text","text":"no. 7"}]}`)}
+	value := tool.NewEarlier(tool.Run{}, []tool.Past{made}, nil).Take(t.Context(), tool.Tool{Name: "pay", Hints: []byte(`{}`)}, []byte("a")).Value
 
 	var result struct{ Content []struct{ Text string } }
 	err := json.Unmarshal(value, &result)

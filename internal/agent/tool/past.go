@@ -31,6 +31,8 @@ type Past struct {
 	// Resembles is set if only the archive knows of the call, after a restore. The record then lacks Args, Value and Same, and
 	// this reports whether the call may have had these arguments.
 	Resembles func(args json.RawMessage) bool `json:"-"`
+
+	lent bool // in this run, its result has answered a call in other words
 }
 
 // SameCall returns a text that is the same for calls of one tool with the same arguments.
@@ -38,7 +40,14 @@ func SameCall(name string, args json.RawMessage) string {
 	return events.DigestAll(name, canonical(args))
 }
 
-func (p Past) hasResult() bool { return p.Outcome == events.CallMade && len(p.Value) > 0 }
+// Is reports whether p and q are records of one call.
+func (p Past) Is(q Past) bool {
+	return p.Same == q.Same && p.At.Equal(q.At) && p.Outcome == q.Outcome
+}
+
+func (p Past) hasResult() bool {
+	return p.Outcome == events.CallMade && (len(p.Value) > 0 || p.Why == whyConfirmed)
+}
 
 // open reports whether a call that was not repeated may have acted without the agent's knowledge. The result of an approved
 // call comes with the event that resumes the agent.
@@ -50,6 +59,10 @@ func (p Past) open() bool {
 // call learns that it has not made it. The note comes last, because programs read the first part. Lists of calls recognize
 // it by its first words. Our own tools have no place for it.
 func noted(t Tool, p Past) json.RawMessage {
+	if len(p.Value) == 0 {
+		return json.RawMessage(`{"content":[{"type":"text","text":"` + whyConfirmed + `"}]}`)
+	}
+
 	var result map[string]json.RawMessage
 	var content []json.RawMessage
 	if t.Hints == nil || json.Unmarshal(p.Value, &result) != nil || json.Unmarshal(result["content"], &content) != nil {

@@ -17,7 +17,7 @@ import (
 // This file keeps calls open while their work is suspended (see tool.Earlier). The turn that resumes has other mail, so the
 // seat's memory does not give it those calls.
 
-// maxOpenValues bounds the results that a job keeps, in bytes. A person decides about the repeat of a call without one.
+// maxOpenValues bounds the arguments and results that a job keeps, in bytes. A person decides about the repeat of a call without one.
 const maxOpenValues = 1 << 20
 
 // keepOpen returns what the turn that continues the work must know, so that it repeats no call.
@@ -30,8 +30,9 @@ func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 	r.Anew = r.Doubted && e.Reply.Messages == nil
 	calls := e.Open
 	switch {
-	case r.Anew && !a.turn.Rewords && !a.turn.ListedTools:
+	case a.runsAgain(e):
 		r.Rerun = a.rerun()
+		r.Wording = a.turn.Wording
 		calls = slices.Concat(e.Closed, calls)
 	case r.Anew:
 		calls = slices.Concat(a.callsOfEarlierTurns(), e.Closed, calls)
@@ -44,17 +45,23 @@ func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 			continue
 		}
 
-		if room -= len(p.Value); room < 0 {
-			p.Value = nil
+		if room -= len(p.Args) + len(p.Value); room < 0 {
+			p.Args, p.Value = tool.Shown([]tool.Past{p})[0].Args, nil
 		}
-		p.Args = tool.Shown([]tool.Past{p})[0].Args
 		r.Open = append(r.Open, jobstore.OpenCall{Past: p, Same: p.Same})
 	}
 	if a.requested != nil && job.TraitsOf(a.requested.Kind).Judged {
 		r.Requested = tool.SameCall(a.requested.Tool, json.RawMessage(a.text))
+		nearest := r.Wording.Nearest(a.doubt.Open, tool.Past{Tool: a.requested.Tool, Args: json.RawMessage(a.text)})
+		r.Nearest = slices.IndexFunc(r.Calls(), nearest.Is) + 1
 	}
 
 	return r
+}
+
+// runsAgain reports whether the agent is to get this turn again after the decision; see runner.Rerun.
+func (a *attempt) runsAgain(e turn.TurnEnd) bool {
+	return a.doubt.Only && e.Reply.Messages == nil && !a.turn.Rewords && !a.turn.ListedTools
 }
 
 // rerun returns what the agent was given in this turn.
@@ -102,8 +109,8 @@ func (a *attempt) withoutOthers(calls []tool.Past) []tool.Past {
 	return calls
 }
 
-// reopen returns the calls that are open once the approval j is decided. value is the result of its call.
-func reopen(r jobstore.Repeats, j job.Record, args, value json.RawMessage) (open []tool.Past) {
+// reopen returns the wording and the calls that are open once the approval j is decided. value is the result of its call.
+func reopen(r jobstore.Repeats, j job.Record, args, value json.RawMessage) (_ tool.Wording, open []tool.Past) {
 	open = r.Calls()
 
 	// The agent may ask again in its own words, also if the approver has changed them.
@@ -111,11 +118,15 @@ func reopen(r jobstore.Repeats, j job.Record, args, value json.RawMessage) (open
 	switch {
 	case j.Outcome == events.JobDenied && r.Doubted:
 		decided.Outcome, decided.Why = events.CallRefused, j.Why
-		return append(open, decided)
+		if r.Rerun != nil && !j.Decided.IsZero() && j.Tool != tool.NameAsk { // a lapse says nothing, and a question needs its id
+			return r.Wording.Deny(open, r.Nearest-1, decided)
+		}
+
+		return r.Wording, append(open, decided)
 	case j.Outcome == events.JobUnknown:
 		decided.Outcome = events.CallUnknown
 	case j.Outcome != events.JobMade:
-		return open
+		return r.Wording, open
 	}
 
 	if i := slices.IndexFunc(open, func(p tool.Past) bool { return p.Same == r.Requested }); i >= 0 { // it was the exact repeat
@@ -125,5 +136,5 @@ func reopen(r jobstore.Repeats, j job.Record, args, value json.RawMessage) (open
 		open = append(open, decided)
 	}
 
-	return open
+	return r.Wording, open
 }

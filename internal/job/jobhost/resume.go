@@ -185,7 +185,7 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 		if err != nil {
 			return err
 		}
-		a.turn.Open = reopen(a.repeats, a.get(key), args, value)
+		a.turn.Wording, a.turn.Open = reopen(a.repeats, a.get(key), args, value)
 	}
 	if len(a.later.Events) == 0 { // only the job's result has the mail that joined
 		a.turn.Rerun = a.repeats.Rerun
