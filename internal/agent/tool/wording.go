@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -14,8 +15,11 @@ import (
 // call. The program runs again after each decision, so without that it would never get past a timestamp.
 type Wording map[string][]string
 
-// whyConfirmed marks a call without a result that a person has found made.
-const whyConfirmed = "A person has confirmed that this call was made. Its result is not known."
+// What Deny notes on a call that was made. Jobs keep these texts, so their words must stay.
+const (
+	whyConfirmed = "A person has confirmed that this call was made."
+	whyDoubted   = "It may be an earlier call in other words, so a person decides about its repeat."
+)
 
 // beyond returns the arguments that are not wording and in which call differs from p.
 func (w Wording) beyond(p, call Past) (names []string) {
@@ -46,12 +50,12 @@ func (w Wording) Nearest(open []Past, call Past) Past {
 	}
 
 	compare := func(p, q Past) int {
-		return cmp.Or(len(w.beyond(p, call))-len(w.beyond(q, call)), newWords(p, call)-newWords(q, call))
+		return cmp.Or(len(w.beyond(p, call))-len(w.beyond(q, call)), countWords(q, call, p)-countWords(p, call, q))
 	}
 	near := slices.MinFunc(open, compare)
 	rivals := slices.DeleteFunc(open, func(p Past) bool {
-		later := p.At.After(near.At) && len(w.beyond(p, call)) == len(w.beyond(near, call)) // perhaps approved because near was not made
-		return !p.hasResult() || (compare(p, near) > 0 && !later)
+		saysOtherwise := countWords(p, call, near) == 0 && countWords(p, p, near, call) > 0 && compare(p, near) > 0
+		return !p.hasResult() || saysOtherwise || len(w.beyond(p, call)) > len(w.beyond(near, call))
 	})
 	if len(rivals) == 0 {
 		return near
@@ -60,15 +64,25 @@ func (w Wording) Nearest(open []Past, call Past) Past {
 	return slices.MinFunc(rivals, compare)
 }
 
-// newWords counts the words in the arguments of call that those of p lack.
-func newWords(p, call Past) int {
-	words := func(p Past) []string { return strings.Fields(strings.ReplaceAll(canonical(p.Args), `"`, " ")) }
-	old := map[string]bool{}
-	for _, word := range words(p) {
-		old[word] = true
+// countWords counts the words that are in the arguments of both p and q, and in those of none of the others.
+func countWords(p, q Past, others ...Past) int {
+	words := func(p Past) []string {
+		all := strings.FieldsFunc(canonical(p.Args), func(r rune) bool { return !unicode.In(r, unicode.Letter, unicode.Digit) })
+		return slices.Compact(slices.Sorted(slices.Values(all)))
+	}
+	keep := func(all, these []string, want bool) []string {
+		return slices.DeleteFunc(all, func(word string) bool {
+			_, found := slices.BinarySearch(these, word)
+			return found != want
+		})
 	}
 
-	return len(slices.DeleteFunc(words(call), func(word string) bool { return old[word] }))
+	left := keep(words(p), words(q), true)
+	for _, other := range others {
+		left = keep(left, words(other), false)
+	}
+
+	return len(left)
 }
 
 // Deny returns the wording and the calls once a person has found that call repeats calls[i], or none of them if i is -1.
@@ -86,10 +100,18 @@ func (w Wording) Deny(calls []Past, i int, call Past) (Wording, []Past) {
 	if p.Args == nil {
 		p.Same, p.Args = call.Same, call.Args
 	}
-	if !p.hasResult() {
-		p.Outcome, p.Why = events.CallMade, whyConfirmed
-	}
 	next[call.Tool] = slices.Concat(w[call.Tool], w.beyond(*p, call))
+	if p.hasResult() {
+		return next, calls
+	}
+
+	p.Outcome, p.Why = events.CallMade, whyConfirmed
+	for k, q := range calls {
+		mayBeSame := next.covers(q, call) || (q.Tool == p.Tool && p.Same == call.Same)
+		if mayBeSame && q.hasResult() && q.At.After(p.At) { // it may have been approved because p was not made
+			calls[k].Why = whyDoubted
+		}
+	}
 
 	return next, calls
 }

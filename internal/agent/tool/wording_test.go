@@ -89,10 +89,7 @@ func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 					end = w.run(t, []string{"ab", "ba"}[orders>>min(runs, 3)&1])
 				}
 
-				// Nothing shows whether b was approved in the place of a, or beside it.
-				mayStop := format == inOne && first == "a?" && orders&1 == 1
-				finished := end == "done" && runs <= 7
-				if w.made["a"] != 1 || w.made["b"] != 1 || (!finished && (!mayStop || end != "refused")) {
+				if w.made["a"] != 1 || w.made["b"] != 1 || end != "done" || runs > 8 {
 					t.Errorf("%s after %q, orders %04b: %q after %d runs, with %v", format, first, orders, end, runs, w.made)
 				}
 			}
@@ -100,11 +97,33 @@ func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 	}
 }
 
-func TestADenialConfirmsNoCallThatALaterOneMayHaveReplaced(t *testing.T) {
-	unknown := tool.Past{Tool: "pay", Same: "1", Args: []byte(`{"memo":"a refund, please"}`), Outcome: events.CallUnknown}
-	approved := tool.Past{Tool: "pay", Same: "2", Args: []byte(`{"memo":"pay it back"}`), Outcome: events.CallMade, Value: []byte("1"), At: time.Unix(1, 0)}
-	if near := (tool.Wording{}).Nearest([]tool.Past{unknown, approved}, tool.Past{Tool: "pay", Args: []byte(`{"memo":"a refund, now"}`)}); !near.Is(approved) {
-		t.Errorf("it is taken for %s", near.Args)
+// One refund was made, and a person says so. If that confirmed the call without an answer, two results would stand for it.
+func TestADenialLeavesNoResultOver(t *testing.T) {
+	past := func(memo string, at int64, value string) tool.Past {
+		p := tool.Past{Tool: "pay", Args: fmt.Appendf(nil, `{"memo":%q}`, memo), At: time.Unix(at, 0), Outcome: events.CallUnknown}
+		if p.Same = tool.SameCall("pay", p.Args); value != "" {
+			p.Outcome, p.Value = events.CallMade, []byte(value)
+		}
+
+		return p
+	}
+
+	for name, c := range map[string]struct {
+		calls  []tool.Past
+		denied string
+	}{
+		"approved in its place": {[]tool.Past{past("a refund, please", 1, ""), past("pay it back", 2, "1")}, "a refund, now"},
+		"in its first words":    {[]tool.Past{past("a refund, please", 1, ""), past("pay it back", 2, "1")}, "a refund, please"},
+		"in another's manner":   {[]tool.Past{past("refund", 1, "1"), past("fee, as we have agreed", 2, "")}, "refund, as we have agreed"},
+	} {
+		denied := past(c.denied, 3, "")
+		_, calls := tool.Wording{}.Deny(c.calls, slices.IndexFunc(c.calls, tool.Wording{}.Nearest(c.calls, denied).Is), denied)
+
+		earlier := tool.NewEarlier(tool.Run{}, calls, tool.Wording{"pay": {"memo"}})
+		refund := earlier.Take(t.Context(), payTool, denied.Args)
+		if fee := earlier.Take(t.Context(), payTool, []byte(`{"memo":"fee"}`)); refund.Value == nil || len(fee.Open) == 0 {
+			t.Errorf("%s: the refund is %s, and a fee %s", name, verdict(refund), verdict(fee))
+		}
 	}
 }
 
@@ -126,6 +145,20 @@ func TestWhatACallInOtherWordsGets(t *testing.T) {
 	}
 	if value, _ := earlier().Made(payTool, w.call("a").Args); string(value) != "a" {
 		t.Errorf("one that now needs approval gets %q", value)
+	}
+}
+
+// The person denies a call that was not made, so another call asks for the same result in each run.
+func TestDenialsThatDoNotHelpEndInARefusal(t *testing.T) {
+	w := &work{format: `{"data":"%.0s%d"}`, made: map[string]int{"b": 1}}
+	w.crash("a")
+
+	var end string
+	for runs := 0; end == "" && runs < 30; runs++ {
+		end = w.run(t, "ab")
+	}
+	if end != "refused" {
+		t.Errorf("it ends with %q", end)
 	}
 }
 
