@@ -122,9 +122,10 @@ func answer(t Tool, p Past) Match { return Match{Value: noted(t, p), Confirmed: 
 // reworded returns the index of the record with a result that a call repeats in other words, or -1. The caller holds mu.
 func (e *Earlier) reworded(t Tool, args json.RawMessage) int {
 	call := Past{Tool: t.Name, Args: args}
-	fitting := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return !p.hasResult() || !e.wording.covers(p, call) })
+	fitting := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return !p.open() || !e.wording.covers(p, call) })
+	near := e.wording.Nearest(fitting, call)
 
-	return slices.IndexFunc(e.left, e.wording.Nearest(fitting, call).Is)
+	return slices.IndexFunc(e.left, func(p Past) bool { return p.Is(near) && p.hasResult() })
 }
 
 // Made answers a call that a rule now stops, or that now needs approval, if the agent made it before. Otherwise it would be

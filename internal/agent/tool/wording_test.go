@@ -140,6 +140,9 @@ func TestWhatACallInOtherWordsGets(t *testing.T) {
 	if got := verdict(earlier().Take(t.Context(), payTool, w.calls[1].Args)); got != "asks2" {
 		t.Errorf("the exact repeat of a call without a result is %s", got)
 	}
+	if got := verdict(earlier().Take(t.Context(), payTool, w.call("b").Args)); got != "asks2" {
+		t.Errorf("its repeat in other words is %s", got)
+	}
 	if got := verdict(earlier().Take(t.Context(), tool.Tool{Name: "ship", Outside: true}, w.call("a").Args)); got != "made" {
 		t.Errorf("a call of another tool is %s", got)
 	}
