@@ -149,6 +149,11 @@ func TestWhatACallInOtherWordsGets(t *testing.T) {
 	if value, _ := earlier().Made(payTool, w.call("a").Args); string(value) != "a" {
 		t.Errorf("one that now needs approval gets %q", value)
 	}
+
+	w.calls[0].Args = []byte(`{"order":"b","memo":"at 2 or 3"}`)
+	if got := verdict(earlier().Take(t.Context(), payTool, w.calls[1].Args)); got != "asks2" {
+		t.Errorf("beside a call that has all its words, the exact repeat is %s", got)
+	}
 }
 
 // The person denies a call that was not made, so another call asks for the same result in each run.

@@ -130,5 +130,11 @@ func TestAReplayedResultIsNoSecondCall(t *testing.T) {
 		if !slices.Equal(got, []string{"echoed", "echoed", "lost", "replayed", "two", "two"}) {
 			t.Errorf("the calls %v count as made", got)
 		}
+
+		resumed := steps.Call{Step: events.TurnStep{Kind: events.StepCall, Outcome: "made", Output: replayed}}
+		resumed.EventIDs = []string{"job-1.finished"}
+		if s := steps.AsShown(nil, resumed); s.Outcome == "made" {
+			t.Error("the repeat in a turn that runs again after a decision counts as made")
+		}
 	})
 }

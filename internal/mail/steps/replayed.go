@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 )
 
@@ -42,8 +43,10 @@ func (r Reader) asListed(ctx context.Context, q CallQuery, c Call) Call {
 }
 
 // AsShown returns the step of a call, or a refusal in its place if it only got the result of an earlier one among the attempts.
+// In a turn that a job has resumed, the earlier one is in the turn that suspended.
 func AsShown(attempts []Attempt, c Call) events.TurnStep {
-	if replayed(c.Step) && recordedBefore(attempts, c) {
+	resumed := slices.ContainsFunc(c.EventIDs, func(id string) bool { return strings.HasSuffix(id, job.FinishedID("")) })
+	if replayed(c.Step) && (resumed || recordedBefore(attempts, c)) {
 		c.Step.Outcome = string(events.CallRefused)
 		c.Step.Error = "an earlier attempt made this call, and the agent got its result"
 	}
