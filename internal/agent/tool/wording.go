@@ -90,7 +90,8 @@ func (w Wording) Deny(calls []Past, i int, call Past) (Wording, []Past) {
 	if i < 0 {
 		calls, i = append(calls, call), len(calls)
 	}
-	p, next := &calls[i], Wording{}
+	p := &calls[i]
+	next := Wording{}
 	maps.Copy(next, w)
 
 	if p.hasResult() && w.covers(*p, call) { // another call took that result, and must come before a person

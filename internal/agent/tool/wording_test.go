@@ -31,7 +31,8 @@ func (w *work) call(deed string) tool.Past {
 
 func (w *work) make(deed string, p tool.Past) {
 	w.made[deed]++
-	p.Outcome, p.Value = events.CallMade, []byte(deed)
+	p.Outcome = events.CallMade
+	p.Value = []byte(deed)
 	w.calls = append(w.calls, p)
 }
 
@@ -101,8 +102,10 @@ func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 func TestADenialLeavesNoResultOver(t *testing.T) {
 	past := func(memo string, at int64, value string) tool.Past {
 		p := tool.Past{Tool: "pay", Args: fmt.Appendf(nil, `{"memo":%q}`, memo), At: time.Unix(at, 0), Outcome: events.CallUnknown}
-		if p.Same = tool.SameCall("pay", p.Args); value != "" {
-			p.Outcome, p.Value = events.CallMade, []byte(value)
+		p.Same = tool.SameCall("pay", p.Args)
+		if value != "" {
+			p.Outcome = events.CallMade
+			p.Value = []byte(value)
 		}
 
 		return p
