@@ -123,8 +123,14 @@ func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, clashes 
 // contested returns why a trigger is to be parked if its id belongs to other mail that has no completion: that waits,
 // runs, is kept for a person, or is parked. It returns whyRestored if the id is that of mail which a restore parks.
 func (b *mailbox) contested(ctx context.Context, found batch, t trigger) (why string, _ error) {
-	e, err := b.places(found, t).Read(ctx)
-	if err == nil && (e.Parked == mailid.Unproven || e.Waiting == mailid.Unproven) {
+	places := b.places(found, t)
+	e, err := places.Read(ctx)
+	rest := e
+	if err == nil && e.Kept == mailid.Own { // a taking also names the mail that it has given back
+		places.Kept = nil
+		rest, err = places.Read(ctx)
+	}
+	if err == nil && (rest.Parked == mailid.Unproven || rest.Waiting == mailid.Unproven) {
 		return whyRestored, nil
 	}
 	if err != nil || !mailid.Chosen(t.mail) || e.Refusal() == "" { // skipCompleted asks the ledger about the rest

@@ -90,7 +90,7 @@ func TestSeedsResumeBesideAFormerHolder(t *testing.T) {
 				}
 				s.write("m", "chat:ada", "c", tenOrders)
 				_, c := s.awaitDecided("m", s.unsold)
-				if sold := s.sales(); c.Outcome != events.OutcomeDone || repeated(sold) || len(sold) < 10-len(faults) {
+				if sold := s.sales(); c.Outcome != events.OutcomeDone || repeated(sold) || len(sold) != 10 {
 					t.Errorf("%s: %s; the shop sold %v", c.Outcome, c.Why, sold)
 				}
 				if requests := len(s.endpoint.Requests()); requests > 11+3*len(faults) {

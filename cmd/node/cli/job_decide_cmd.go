@@ -66,7 +66,7 @@ the changed call, the job keeps waiting.`,
 	}, {
 		Use:   "retry ID",
 		Short: "resume a stuck job again",
-		Long: "Gives a STUCK job a new set of attempts. Its command or approved call is not repeated.\n\n" +
+		Long: "Gives a STUCK job a new set of attempts. An approved call is not repeated, nor is a command that has ended.\n\n" +
 			"It does not repeat a run that has failed. For that, write a comment on the issue, send the\n" +
 			"mail again with a new id, or use \"tenure schedule run\".",
 		Example: "  tenure job retry ID",

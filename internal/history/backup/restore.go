@@ -246,7 +246,7 @@ func warnOfRestore(warning string, taken time.Time) string {
 	const restored = "restored from a backup of "
 	switch {
 	case warning == "":
-		return restored + taken.Format(time.RFC3339) + ": the call may have been made since; check before you approve it"
+		return restored + taken.Format(time.RFC3339) + ": the call may have been made since, or denied and the work finished; check before you approve it"
 	case strings.Contains(warning, restored):
 		return warning
 	}

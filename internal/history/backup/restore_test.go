@@ -269,7 +269,7 @@ func FuzzVerify(f *testing.F) {
 
 func TestARestoreKeepsTheWarningsOfAnApproval(t *testing.T) {
 	taken := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
-	const restored = "restored from a backup of 2030-01-02T03:04:05Z: the call may have been made since; check before you approve it"
+	const restored = "restored from a backup of 2030-01-02T03:04:05Z: the call may have been made since, or denied and the work finished; check before you approve it"
 	for before, want := range map[string]string{"": restored, "it was tried": "it was tried; also restored from a backup of 2030-01-02T03:04:05Z"} {
 		got := backup.WarnOfRestore(before, taken)
 		if got != want {

@@ -112,8 +112,12 @@ func TestMailThatAPersonHadAtTheBackupIsParkedOnItsReturn(t *testing.T) {
 		g.work("clerk", "new", "{}")
 		g.operate(returnConversation(""))
 		g.await("clerk", "after")
-		if ids, _ := g.parked(); !slices.Equal(ids, []string{"before"}) || g.ranOn("before") != "" {
-			f.t.Errorf("it parked %q, and ran %v", ids, g.ran)
+
+		g.Advance(time.Hour) // the broker drops a repeat that comes soon
+		g.writeToClerk("before", "{}")
+		g.work("clerk", "last", "{}")
+		if ids, _ := g.parked(); !slices.Equal(ids, []string{"before", "before"}) || g.ranOn("before") != "" {
+			f.t.Errorf("with a repeat, it has parked %q, and ran %v", ids, g.ran)
 		}
 	})
 }

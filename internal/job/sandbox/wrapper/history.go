@@ -66,6 +66,7 @@ func (c *collector) branches() (all []branch) {
 
 func (c *collector) ending(parents []string, branches []branch, committed, files tree) ending {
 	changes := files.changes(committed)
+	branches = slices.DeleteFunc(slices.Clone(branches), func(b branch) bool { return b.name == unfinishedRebase }) // it is nobody's result
 
 	return ending{
 		issue: c.plan.Branch, current: c.run("branch", "--show-current"), branches: branches,

@@ -12,7 +12,7 @@ import (
 
 // continuing comes before the brief of a command whose checkout was restored.
 const continuing = "You are continuing work on this task that was interrupted or has failed. Its commits and uncommitted files have been " +
-	"restored, but its last changes and the files that git ignores may be missing. Look at `git status`, `git log` and " +
+	"restored, but its last changes and the files that git ignores may be missing. Look at `git status`, `git log --all` and " +
 	"`git stash list` first, and go on from there.\n\n"
 
 // begin makes the checkout, with the work of the ResumeFile if there is one. The saver's plan is the one to go on with.

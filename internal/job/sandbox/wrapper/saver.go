@@ -82,6 +82,9 @@ func (s *saver) save() {
 	s.tell()
 }
 
+// unfinishedRebase is the branch with the commits of a rebase that was taken back.
+const unfinishedRebase = "unfinished-rebase"
+
 // saveUnfinished saves the work of a command that has exited in a conflict or a rebase. That is taken back, and what it has changed
 // goes into the stash. Markers that were committed stay, and the check before a push finds them again.
 func (s *saver) saveUnfinished() {
@@ -94,7 +97,7 @@ func (s *saver) saveUnfinished() {
 		c.run("stash", "push", "--message=unfinished when the command exited")
 		c.run("reset", "--hard") // which ends a merge that has left nothing to stash
 		if c.rebasing() {
-			c.run("branch", "--force", "unfinished-rebase")
+			c.run("branch", "--force", unfinishedRebase)
 			c.run("rebase", "--abort")
 		}
 	})

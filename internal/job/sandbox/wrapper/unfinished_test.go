@@ -58,6 +58,15 @@ func TestUnfinishedChangesAreKeptInTheStash(t *testing.T) {
 	}
 }
 
+func TestARebaseThatWasTakenBackIsNotPushed(t *testing.T) {
+	r := newRig(t, plain)
+	r.begin()
+	r.sh("work", "git switch -qc unfinished-rebase; echo 2 >a; commit; git switch -q -")
+
+	r.collect()
+	r.sh("tmp", "test ! -s job-bundle")
+}
+
 // A proposal's next job has a branch of its own.
 func TestWorkIsRestoredForAnotherBranch(t *testing.T) {
 	for command, want := range map[string]string{"echo 2 >a; commit": "M:a", "touch c": "A:c"} {
