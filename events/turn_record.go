@@ -147,6 +147,7 @@ type TurnStep struct {
 	Usage    Usage           `json:"usage,omitzero"`
 	Approved bool            `json:"approved,omitempty"` // the node made the call, which a person had approved
 	Cut      bool            `json:"cut,omitempty"`      // a long value was shortened
+	Replayed bool            `json:"replayed,omitempty"` // an earlier call had the effect, and this one got its result
 	Redacted bool            `json:"redacted,omitempty"` // a secret was removed
 
 	Requester Requester `json:"requester,omitzero"` // of the work, in the first step

@@ -136,7 +136,7 @@ func (q queryResolver) ParkedMail(ctx context.Context, handle string, decided *b
 func parkedOf(p projections.Parked) *model.ParkedMail {
 	out := &model.ParkedMail{
 		Position: model.Position(p.Position), Handle: p.Handle, ID: text(p.EventID), Type: text(p.Type), Conversation: text(p.Conversation),
-		MailSequence: model.Position(p.MailSeq), At: p.At, Reason: p.Reason, Attempts: p.Attempts, Bytes: p.Bytes, Clipped: p.Clipped,
+		MailSequence: model.Position(p.Arrival()), At: p.At, Reason: p.Reason, Attempts: p.Attempts, Bytes: p.Bytes, Clipped: p.Clipped,
 		History: attemptsOf(p.History),
 		Chain:   text(events.Mail{Handle: p.Handle, ID: p.EventID, Baggage: events.Baggage{Chain: p.Chain}}.ChainAt(p.MailSeq)),
 	}

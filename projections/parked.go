@@ -31,6 +31,10 @@ type Parked struct {
 	Decided *Decided `json:"-"`
 }
 
+// Arrival returns the position that the mail had in MAIL, or would have had at the earliest. Mail with the same one has
+// arrived in the order of DEAD.
+func (p Parked) Arrival() uint64 { return max(p.MailSeq, p.Behind+1) }
+
 // Decided is what an operator made of parked mail.
 type Decided struct {
 	How      DecidedHow `json:"how"`

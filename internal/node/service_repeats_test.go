@@ -100,6 +100,10 @@ func TestAProgramThatAlwaysRewordsGoesOnAfterADenial(t *testing.T) {
 				if c := d.completion(next); !strings.Contains(string(c.Reply), want) || d.paid.Load() != 1+approvals {
 					t.Errorf("the reply is %s after %d refunds: %s", c.Reply, d.paid.Load(), c.Why)
 				}
+
+				d.Advance(time.Second)
+				listed := fmt.Sprintf(`"edges":\[(\{"node":\{"tool":"shop__refund"\}\},?){%d}\]`, approvals) // the node died during the first
+				d.graphql(`{callsBetween(handle: "support", outcomes: [MADE]) {edges {node {tool}}}}`, listed)
 			})
 		})
 	}

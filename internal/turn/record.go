@@ -170,12 +170,21 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 	}
 }
 
+type replayedKey struct{}
+
+// noteReplay marks the step of the call that has this context as one without an effect of its own.
+func noteReplay(ctx context.Context) {
+	if replayed, ok := ctx.Value(replayedKey{}).(*bool); ok {
+		*replayed = true
+	}
+}
+
 // Call implements runner.Calls, and adds the call to the record.
 func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
 	t, _ := a.tools.Find(name)
 	began := time.Now()
-	var holdsMove, tooLate bool
-	verdict, value, err := underRules(ctx, a.jobs, t, args, false, func(ctx context.Context, v rules.Verdict) (json.RawMessage, error) {
+	var holdsMove, tooLate, replayed bool
+	verdict, value, err := underRules(context.WithValue(ctx, replayedKey{}, &replayed), a.jobs, t, args, false, func(ctx context.Context, v rules.Verdict) (json.RawMessage, error) {
 		if !holdsMove && recorded(t, v) {
 			if err := a.flight.beginCall(); err != nil {
 				tooLate = true
@@ -193,6 +202,7 @@ func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage
 	}
 	s := runner.CallStep(began, id, name, verdict.Args, value, err)
 	s.Local, s.Final = t.Here, a.over.Load() || errors.Is(err, runner.ErrFenced) || ctx.Err() != nil
+	s.Replayed = replayed
 	if err != nil { // else the result of an earlier attempt's call may have answered it
 		s.Rule = verdict.Rule
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -208,9 +209,10 @@ func (c *cli) wouldDecide(cmd *cobra.Command, cl *client.Client, d decision) err
 	return c.output(cmd).would(strings.Join(would, "; "), last)
 }
 
-// whole lists what is parked and undecided, the oldest first. What was too large to be kept
+// whole lists what is parked and undecided, in the order of its arrival. What was too large to be kept
 // whole is left out: one such mail would keep all others parked.
 func whole(cmd *cobra.Command, cl *client.Client, handle string) (positions []string, err error) {
+	var kept []parkedMail
 	clipped := 0
 	for variables := (map[string]any{"handle": handle, "first": maxPage}); ; {
 		l, more, err := parkedOf(cmd, cl, variables)
@@ -222,16 +224,23 @@ func whole(cmd *cobra.Command, cl *client.Client, handle string) (positions []st
 				clipped++
 				continue
 			}
-			positions = append(positions, cell(m.Position))
+			kept = append(kept, m)
 		}
 		if more == nil {
 			break
 		}
 		variables["after"] = *more
 	}
-	if clipped > 0 && len(positions) > 0 {
+	if clipped > 0 && len(kept) > 0 {
 		cl.Warn(fmt.Sprintf("left out %s that was lost, was too large to be kept whole, or has the id of erased mail: have it sent with a new id, smaller if it was too large, and drop it", display.Count(clipped, "mail")))
 	}
-	slices.Reverse(positions)
+
+	slices.SortFunc(kept, func(a, b parkedMail) int {
+		return cmp.Or(cmp.Compare(a.MailSequence, b.MailSequence), cmp.Compare(a.Position, b.Position))
+	})
+	for _, m := range kept {
+		positions = append(positions, cell(m.Position))
+	}
+
 	return positions, nil
 }

@@ -11,12 +11,15 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// replayNote begins a part of a server's result that tool.Earlier has taken from an earlier attempt. Stored steps have no other mark of that.
+// replayNote begins a part of a server's result that tool.Earlier has taken from an earlier attempt. The steps of releases up to 0.6.0 have no other mark of that.
 const replayNote = "An earlier attempt at this work made this call at "
 
 func replayed(s events.TurnStep) bool {
-	if s.Outcome != string(events.CallMade) || !bytes.Contains(s.Output, []byte(replayNote)) {
+	if s.Outcome != string(events.CallMade) {
 		return false
+	}
+	if s.Replayed || !bytes.Contains(s.Output, []byte(replayNote)) {
+		return s.Replayed
 	}
 
 	var result struct{ Content []struct{ Text string } }

@@ -97,7 +97,7 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 	}
 
 	slices.SortFunc(whole, func(a, b projections.Parked) int {
-		return cmp.Or(cmp.Compare(max(a.MailSeq, a.Behind), max(b.MailSeq, b.Behind)), cmp.Compare(a.Behind, b.Behind), cmp.Compare(a.Position, b.Position))
+		return cmp.Or(cmp.Compare(a.Arrival(), b.Arrival()), cmp.Compare(a.Position, b.Position))
 	})
 	var positions []uint64
 	for _, p := range whole[:min(len(whole), graph.MaxDecided)] {
