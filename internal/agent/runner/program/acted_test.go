@@ -16,6 +16,27 @@ type acting struct {
 
 func (a *acting) Acted() { a.acted = true }
 
+// listing notes that a runner has said that its program asked for the tools.
+type listing struct {
+	runnertest.Calls
+	listed bool
+}
+
+func (l *listing) ListedTools() { l.listed = true }
+
+func TestExecSaysThatAProgramHasListedItsTools(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]bool{"list_tools": true, "recall": false} {
+		e, _ := execOf(t)
+		e.Program = []string{"sh", "-c", `read -r turn; echo '{"type":"call","id":"1","tool":"` + name + `"}'; read -r result; echo '{"type":"done"}'`}
+
+		calls := &listing{}
+		if _, err := e.Run(t.Context(), runnertest.Request(), calls); err != nil || calls.listed != want {
+			t.Errorf("after %s it counts as having listed them: %t; the run ended with %v", name, calls.listed, err)
+		}
+	}
+}
+
 // Each agent ends without an answer, as when its provider fails.
 func TestAShellCommandIsAnOutsideCall(t *testing.T) {
 	t.Parallel()

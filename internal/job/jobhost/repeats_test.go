@@ -1,0 +1,117 @@
+package jobhost_test
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+)
+
+type instalment struct {
+	Part string `json:"part"`
+	Memo int    `json:"memo,omitempty"`
+}
+
+// withCrashedProgram has a program pay a deposit, and then the rest with its attempt as the memo. Its node dies during the second
+// payment for the mail q1, whose plan is to ask ada afterwards. The test gets the approval of the possible repeat.
+func withCrashedProgram(t *testing.T, first func(runner.Request, runner.Calls), test func(r *rig, id string, paid *atomic.Int64)) {
+	t.Helper()
+	withRig(t, 15*time.Second, func(r *rig) {
+		var paid atomic.Int64
+		r.tools = []tool.Tool{tool.New("pay", "Pays.", true, func(ctx context.Context, _ tool.Call, _ instalment) (any, error) {
+			if paid.Add(1) == 2 {
+				<-ctx.Done()
+			}
+
+			return "paid", ctx.Err()
+		})}
+		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
+			first(req, calls)
+			if req.Resume != nil {
+				return nil
+			}
+			if req.Events[0].ID == "q1" {
+				if err := makeCall(ctx, calls, `pay {"part":"deposit"}`); err != nil {
+					return err
+				}
+			} else {
+				req.Attempt = 2 // so that it repeats the request of q1
+			}
+
+			return makeCall(ctx, calls, fmt.Sprintf(`pay {"part":"rest","memo":%d}`, req.Attempt))
+		})
+
+		r.takeOver()
+		r.ask("q1", callAsk)
+		r.until("the second payment is under way", func() bool { return paid.Load() == 2 })
+		r.takeOver()
+
+		test(r, r.jobAfter("q1"), &paid)
+	})
+}
+
+// jobAfter returns the job on which the turn for a mail has suspended.
+func (r *rig) jobAfter(mail string) string {
+	r.t.Helper()
+	next := r.completion(mail).Next
+	for _, j := range r.jobs() {
+		if job.FinishedID(j.ID()) == next {
+			return j.ID()
+		}
+	}
+	r.t.Fatalf("no job follows %s", mail)
+
+	return ""
+}
+
+func TestAProgramKeepsItsWorkOverTwoDecisions(t *testing.T) {
+	withCrashedProgram(t, func(runner.Request, runner.Calls) {}, func(r *rig, id string, paid *atomic.Int64) {
+		for _, verb := range []job.Verb{job.Approve, job.Deny} {
+			r.must(r.decide(id, verb))
+			id = r.jobAfter(job.FinishedID(id))
+		}
+		if j := r.job(id); j.Tool == "pay" || paid.Load() != 3 {
+			r.t.Fatalf("after %d payments it waits for %s %s", paid.Load(), j.Tool, j.Args.Bytes)
+		}
+		if first, last := r.requests()[0].WorkKey, r.lastTurn().WorkKey; last != first {
+			r.t.Errorf("the work key %s has become %s", first, last)
+		}
+
+		r.must(r.decide(id, job.Answer))
+		r.wantResume(id)
+		if results := r.lastTurn().Resume.Results; len(results) > 0 {
+			r.t.Errorf("it is reminded of %d results that it has never read", len(results))
+		}
+	})
+}
+
+func TestAProgramThatListsItsToolsReadsTheDecision(t *testing.T) {
+	lists := func(_ runner.Request, calls runner.Calls) { calls.ListedTools() }
+	withCrashedProgram(t, lists, func(r *rig, id string, _ *atomic.Int64) {
+		r.must(r.decide(id, job.Deny))
+		r.wantResume(id, `"outcome":"denied"`)
+	})
+}
+
+// To run the first turn again would leave the second mail unread.
+func TestAProgramReadsTheMailThatJoinedAPossibleRepeat(t *testing.T) {
+	joins := func(req runner.Request, calls runner.Calls) {
+		if req.Events[0].ID == "q2" {
+			calls.ExpectModel()
+		}
+	}
+	withCrashedProgram(t, joins, func(r *rig, id string, _ *atomic.Int64) {
+		r.ask("q2")
+		if joined := r.jobAfter("q2"); joined != id {
+			r.t.Fatalf("the second mail waits for %s, not %s", joined, id)
+		}
+
+		r.must(r.decide(id, job.Approve))
+		r.wantResume(id, `"joined":{"events":[{"id":"q2"`)
+	})
+}
