@@ -49,6 +49,7 @@ type shopFleet struct {
 
 type orderArgs struct {
 	Item string `json:"item"`
+	Memo string `json:"memo,omitempty"`
 }
 
 // inShop runs play on a fleet with one node for each letter of ids. top and keys add to the company and to the role.

@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -76,6 +77,9 @@ type careless struct {
 	starts atomic.Int64
 	plain  bool // it is a program without a model
 	stamps bool // it has new words at every start, and fails at the first error
+	memos  bool // those words have an argument of their own, so the node can always tell its calls apart
+
+	stopped atomic.Bool // the node could not tell which calls for the current mail were made, and has refused one
 
 	lock    sync.Mutex
 	denials map[string]map[string]bool // by deed, the jobs
@@ -103,11 +107,14 @@ func (c *careless) plan(mail string) (deeds []string, callFor func(deed string) 
 
 	return deeds, func(deed string) (name, args string) {
 		words := deed
-		if draw.IntN(3) == 0 || c.stamps {
+		if (draw.IntN(3) == 0 || c.stamps) && !c.memos {
 			words += fmt.Sprint(", in the words of start ", start)
 		}
 		if strings.Contains(deed, "send") {
 			return tool.NameSend, fmt.Sprintf(`{"to":"sink","data":%q}`, words)
+		}
+		if c.memos {
+			return "order", fmt.Sprintf(`{"item":%q,"memo":"start %d"}`, deed, start)
 		}
 
 		return "order", fmt.Sprintf(`{"item":%q}`, words)
@@ -152,7 +159,7 @@ func (c *careless) approves(j events.JobRecorded) bool {
 }
 
 // program does the deeds as code does, from the top in every turn. With mayConfirm, it confirms some that it knows are not done.
-func (c *careless) program(ctx context.Context, mail string, mayConfirm bool, call func(name, args string, confirmed bool) (ok bool)) (finished bool) {
+func (c *careless) program(ctx context.Context, mail string, mayConfirm bool, call func(name, args string, confirmed bool) (failure string)) (finished bool) {
 	deeds, callFor := c.plan(mail)
 	for i, deed := range deeds {
 		if pass(ctx, 300*time.Millisecond) != nil {
@@ -161,8 +168,12 @@ func (c *careless) program(ctx context.Context, mail string, mayConfirm bool, ca
 
 		for range 3 {
 			name, args := callFor(deed)
-			if call(name, args, mayConfirm && i == 1 && c.done(deed) == 0) {
+			failure := call(name, args, mayConfirm && i == 1 && c.done(deed) == 0)
+			if failure == "" {
 				break
+			}
+			if strings.Contains(failure, "it is not certain which") {
+				c.stopped.Store(true)
 			}
 			if c.stamps {
 				return false
@@ -188,7 +199,7 @@ func (r simulated) Run(ctx context.Context, req runner.Request, calls runner.Cal
 	}
 
 	var fenced error
-	finished := r.agent.Load().program(ctx, req.Events[0].Conversation, !r.usesModel, func(name, args string, confirmed bool) bool {
+	finished := r.agent.Load().program(ctx, req.Events[0].Conversation, !r.usesModel, func(name, args string, confirmed bool) string {
 		calling := ctx
 		if confirmed {
 			calling = tool.Confirmed(ctx)
@@ -198,8 +209,11 @@ func (r simulated) Run(ctx context.Context, req runner.Request, calls runner.Cal
 		if errors.Is(err, runner.ErrFenced) {
 			fenced = err
 		}
+		if err != nil {
+			return err.Error()
+		}
 
-		return err == nil
+		return ""
 	})
 	if err := errors.Join(fenced, ctx.Err()); err != nil {
 		return runner.Reply{}, err
@@ -216,12 +230,16 @@ func (c *careless) serve(t *servicetest.Turn) {
 	var line struct{ Events []runner.TriggerEvent }
 	_ = json.Unmarshal([]byte(t.Line), &line) // the server has read it
 
-	finished := c.program(t.Context, line.Events[0].Conversation, true, func(name, args string, confirmed bool) bool {
+	finished := c.program(t.Context, line.Events[0].Conversation, true, func(name, args string, confirmed bool) string {
 		if confirmed {
 			name, args = tool.NameConfirm, fmt.Sprintf(`{"tool":%q,"args":%s}`, name, args)
 		}
 
-		return strings.Contains(t.Call(name, args), `"ok":true`)
+		if result := t.Call(name, args); !strings.Contains(result, `"ok":true`) {
+			return cmp.Or(result, "the connection has ended")
+		}
+
+		return ""
 	})
 	if finished {
 		t.Done("done")
@@ -257,7 +275,8 @@ func (c *careless) think(r modeltest.Request) modeltest.Answer {
 }
 
 // TestSeedsRepeatNoCall: holders die at any time, and often during a call, under agents that reword, retry and reorder. The
-// person who decides never approves a repeat, and code confirms none. So each deed must be done exactly once.
+// person who decides never approves a repeat, and code confirms none. So each deed must be done exactly once, unless a program is
+// told that the node has stopped it.
 func TestSeedsRepeatNoCall(t *testing.T) {
 	for name, runs := range map[string]string{
 		"model":   "{model: {prompt: Help.}}",
@@ -267,12 +286,14 @@ func TestSeedsRepeatNoCall(t *testing.T) {
 
 		"service with stamps": `{service: {url: "ws://localhost"}}`,
 		"exec with stamps":    "{exec: [simulated]}",
+		"exec with memos":     "{exec: [simulated]}",
 	} {
 		for n := *seed; n < *seed+uint64(*seeds); n++ {
 			t.Run(fmt.Sprint(name, "/seed=", n), func(t *testing.T) {
 				c := &careless{seed: n, denials: map[string]map[string]bool{}}
 				c.plain = name != "model" && name != "agent"
-				c.stamps = strings.HasSuffix(name, "stamps")
+				c.memos = strings.HasSuffix(name, "memos")
+				c.stamps = strings.HasSuffix(name, "stamps") || c.memos
 				keys := ", runner: " + runs + ", supervisor: ada, learning: {by: none}"
 				inShop(t, protocols[n%3], "bc", "", keys, c.think, func(t *testing.T, s *shopFleet) {
 					c.shopFleet = s
@@ -298,6 +319,7 @@ func (c *careless) play(t *testing.T) {
 
 	for i := range mails {
 		id := fmt.Sprint("m", i)
+		c.stopped.Store(false)
 		for crash := range crashesEach {
 			var holder *nodetest.Node
 			c.Until(func() bool {
@@ -319,11 +341,13 @@ func (c *careless) play(t *testing.T) {
 			c.open(fmt.Sprintf("n%d-%d", i, crash))
 		}
 
-		if _, last := c.awaitDecided(id, c.approves); last.Outcome != events.OutcomeDone {
+		_, last := c.awaitDecided(id, c.approves)
+		stopped := c.stopped.Load() && !c.memos
+		if last.Outcome != events.OutcomeDone && !stopped {
 			t.Errorf("%s is %s: %s", id, last.Outcome, last.Why)
 		}
 		for _, deed := range deedsOf(id) {
-			if times := c.done(deed); times != 1 {
+			if times := c.done(deed); times > 1 || (times == 0 && !stopped) {
 				t.Errorf("%s was done %d times; the shop sold %q", deed, times, c.sales())
 			}
 		}

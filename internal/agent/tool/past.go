@@ -46,7 +46,7 @@ func (p Past) Is(q Past) bool {
 }
 
 func (p Past) hasResult() bool {
-	return p.Outcome == events.CallMade && p.Why != whyDoubted && (len(p.Value) > 0 || p.Why == whyConfirmed)
+	return p.Outcome == events.CallMade && (len(p.Value) > 0 || p.Why == whyConfirmed)
 }
 
 // open reports whether a call that was not repeated may have acted without the agent's knowledge. The result of an approved

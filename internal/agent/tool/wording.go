@@ -15,10 +15,10 @@ import (
 // call. The program runs again after each decision, so without that it would never get past a timestamp.
 type Wording map[string][]string
 
-// What Deny notes on a call that was made. Jobs keep these texts, so their words must stay.
+// What Deny notes on a call. Jobs keep these texts, so their words must stay.
 const (
 	whyConfirmed = "A person has confirmed that this call was made."
-	whyDoubted   = "It may be an earlier call in other words, so a person decides about its repeat."
+	whyUncertain = "it is not certain which of the earlier calls were made"
 )
 
 // beyond returns the arguments that are not wording and in which call differs from p.
@@ -39,78 +39,74 @@ func (w Wording) covers(p, call Past) bool {
 	return p.Tool == call.Tool && len(w[p.Tool]) > 0 && p.Args != nil && len(w.beyond(p, call)) == 0
 }
 
-// Nearest returns the open call that call most likely repeats, or the zero Past.
+// Nearest returns the open call from which call differs in the fewest arguments, or the zero Past.
 //
-// In doubt that is one with a result. To take a call for made that was not would leave a result over, which another call
-// could get without being made.
+// Among equals it is one with a result. To take a call for made that was not would leave a result over, which another call
+// could get without being made. So shared words only choose among results, and never show that a call was made.
 func (w Wording) Nearest(open []Past, call Past) Past {
 	open = slices.DeleteFunc(slices.Clone(open), func(p Past) bool { return p.Resembles != nil || (p.lent && !w.covers(p, call)) })
 	if len(open) == 0 {
 		return Past{}
 	}
 
-	compare := func(p, q Past) int {
-		return cmp.Or(len(w.beyond(p, call))-len(w.beyond(q, call)), countWords(q, call, p)-countWords(p, call, q))
+	words := func(p Past) map[string]bool {
+		set := map[string]bool{}
+		for word := range strings.FieldsFuncSeq(canonical(p.Args), func(r rune) bool { return !unicode.In(r, unicode.Letter, unicode.Digit) }) {
+			set[word] = true
+		}
+
+		return set
 	}
-	near := slices.MinFunc(open, compare)
-	rivals := slices.DeleteFunc(open, func(p Past) bool {
-		saysOtherwise := countWords(p, call, near) == 0 && countWords(p, p, near, call) > 0 && compare(p, near) > 0
-		return !p.hasResult() || saysOtherwise || len(w.beyond(p, call)) > len(w.beyond(near, call))
+	said := words(call)
+	likeness := func(p Past) int {
+		if !p.hasResult() {
+			return -1
+		}
+		shared := words(p)
+		maps.DeleteFunc(shared, func(word string, _ bool) bool { return !said[word] })
+
+		return len(shared)
+	}
+
+	return slices.MinFunc(open, func(p, q Past) int {
+		return cmp.Or(len(w.beyond(p, call))-len(w.beyond(q, call)), likeness(q)-likeness(p))
 	})
-	if len(rivals) == 0 {
-		return near
-	}
-
-	return slices.MinFunc(rivals, compare)
-}
-
-// countWords counts the words that are in the arguments of both p and q, and in those of none of the others.
-func countWords(p, q Past, others ...Past) int {
-	words := func(p Past) []string {
-		all := strings.FieldsFunc(canonical(p.Args), func(r rune) bool { return !unicode.In(r, unicode.Letter, unicode.Digit) })
-		return slices.Compact(slices.Sorted(slices.Values(all)))
-	}
-	keep := func(all, these []string, want bool) []string {
-		return slices.DeleteFunc(all, func(word string) bool {
-			_, found := slices.BinarySearch(these, word)
-			return found != want
-		})
-	}
-
-	left := keep(words(p), words(q), true)
-	for _, other := range others {
-		left = keep(left, words(other), false)
-	}
-
-	return len(left)
 }
 
 // Deny returns the wording and the calls once a person has found that call repeats calls[i], or none of them if i is -1.
 func (w Wording) Deny(calls []Past, i int, call Past) (Wording, []Past) {
 	if i < 0 {
-		calls, i = append(calls, call), len(calls)
+		i = len(calls)
+		calls = append(calls, call)
 	}
 	p := &calls[i]
 	next := Wording{}
 	maps.Copy(next, w)
 
 	if p.hasResult() && w.covers(*p, call) { // another call took that result, and must come before a person
+		if slices.ContainsFunc(calls, func(q Past) bool { return q.open() && !q.hasResult() && w.covers(q, call) }) {
+			call.Why = whyUncertain
+		}
 		delete(next, call.Tool)
+
 		return next, append(calls, Past{Tool: call.Tool, At: call.At, Outcome: events.CallRefused, Why: call.Why})
 	}
 	if p.Args == nil {
-		p.Same, p.Args = call.Same, call.Args
+		p.Same = call.Same
+		p.Args = call.Args
 	}
-	next[call.Tool] = slices.Concat(w[call.Tool], w.beyond(*p, call))
-	if p.hasResult() {
-		return next, calls
+	if !p.hasResult() {
+		p.Outcome = events.CallMade
+		p.Why = whyConfirmed
 	}
 
-	p.Outcome, p.Why = events.CallMade, whyConfirmed
+	more := w.beyond(*p, call)
+	next[call.Tool] = slices.Concat(w[call.Tool], more)
 	for k, q := range calls {
-		mayBeSame := next.covers(q, call) || (q.Tool == p.Tool && p.Same == call.Same)
-		if mayBeSame && q.hasResult() && q.At.After(p.At) { // it may have been approved because p was not made
-			calls[k].Why = whyDoubted
+		mayBeSame := func(r Past) bool { return r.hasResult() && !r.Is(q) && next.covers(r, q) }
+		if len(more) > 0 && q.Tool == call.Tool && q.Why == whyConfirmed && slices.ContainsFunc(calls, mayBeSame) { // only wording told them apart
+			calls[k].Outcome = events.CallUnknown
+			calls[k].Why = ""
 		}
 	}
 

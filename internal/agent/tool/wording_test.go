@@ -74,10 +74,12 @@ func (w *work) run(t *testing.T, deeds string) string {
 	return "done"
 }
 
-// A program means two calls, and each of its first four runs takes either order.
-func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
-	const apart, inOne = `{"order":%q,"memo":"at %d"}`, `{"to":"sink","data":"%s at %d"}`
+// The deed has an argument of its own, or shares one with the time.
+const apart, inOne = `{"order":%q,"memo":"at %d"}`, `{"to":"sink","data":"%s at %d"}`
 
+// A program means two calls, and each of its first four runs takes either order. It may be stopped only where a call without an
+// answer differs from another in nothing but wording.
+func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 	for _, format := range []string{apart, inOne} {
 		for _, first := range []string{"a", "a?", "a-", "a b", "a b?", "a b-"} {
 			for orders := range 1 << 4 {
@@ -90,7 +92,10 @@ func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 					end = w.run(t, []string{"ab", "ba"}[orders>>min(runs, 3)&1])
 				}
 
-				if w.made["a"] != 1 || w.made["b"] != 1 || end != "done" || runs > 8 {
+				mayStop := format == inOne && (first == "a b?" || (orders > 0 && strings.ContainsAny(first, "?-")))
+				stopped := end == "refused" && mayStop && w.made["a"] <= 1 && w.made["b"] <= 1
+				done := end == "done" && w.made["a"] == 1 && w.made["b"] == 1
+				if (!done && !stopped) || runs > 8 {
 					t.Errorf("%s after %q, orders %04b: %q after %d runs, with %v", format, first, orders, end, runs, w.made)
 				}
 			}
@@ -113,25 +118,40 @@ func TestADenialLeavesNoResultOver(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		calls  []tool.Past
-		denied string
+		denied []string
 	}{
-		"approved in its place": {[]tool.Past{past("a refund, please", 1, ""), past("pay it back", 2, "1")}, "a refund, now"},
-		"in its first words":    {[]tool.Past{past("a refund, please", 1, ""), past("pay it back", 2, "1")}, "a refund, please"},
-		"in another's manner":   {[]tool.Past{past("refund", 1, "1"), past("fee, as we have agreed", 2, "")}, "refund, as we have agreed"},
+		"approved in its place": {[]tool.Past{past("a refund, please", 1, ""), past("pay it back", 2, "1")}, []string{"a refund, now"}},
+		"in its first words":    {[]tool.Past{past("a refund, please", 1, ""), past("pay it back", 2, "1")}, []string{"a refund, please", "a refund"}},
+		"in another's manner":   {[]tool.Past{past("refund", 1, "1"), past("fee, as we have agreed", 2, "")}, []string{"refund, as we have agreed"}},
+		"in another's words":    {[]tool.Past{past("refund", 1, "1"), past("pay the fee", 2, "")}, []string{"pay the money back"}},
 	} {
-		denied := past(c.denied, 3, "")
-		_, calls := tool.Wording{}.Deny(c.calls, slices.IndexFunc(c.calls, tool.Wording{}.Nearest(c.calls, denied).Is), denied)
+		var wording tool.Wording
+		calls := c.calls
+		for _, memo := range c.denied {
+			denied := past(memo, 3, "")
+			wording, calls = wording.Deny(calls, slices.IndexFunc(calls, wording.Nearest(calls, denied).Is), denied)
+		}
 
-		earlier := tool.NewEarlier(tool.Run{}, calls, tool.Wording{"pay": {"memo"}})
-		refund := earlier.Take(t.Context(), payTool, denied.Args)
+		earlier := tool.NewEarlier(tool.Run{}, calls, wording)
+		refund := earlier.Take(t.Context(), payTool, []byte(`{"memo":"the refund"}`))
 		if fee := earlier.Take(t.Context(), payTool, []byte(`{"memo":"fee"}`)); refund.Value == nil || len(fee.Open) == 0 {
 			t.Errorf("%s: the refund is %s, and a fee %s", name, verdict(refund), verdict(fee))
 		}
 	}
 }
 
+func TestCallsInAnotherOrderGetTheirOwnResults(t *testing.T) {
+	w := &work{format: inOne, made: map[string]int{}}
+	w.crash("a b")
+
+	earlier := tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {"data"}})
+	if got := verdict(earlier.Take(t.Context(), payTool, w.call("b").Args)); got != "b" {
+		t.Errorf("the second call gets %s", got)
+	}
+}
+
 func TestWhatACallInOtherWordsGets(t *testing.T) {
-	w := &work{format: `{"order":%q,"memo":"at %d"}`, made: map[string]int{}}
+	w := &work{format: apart, made: map[string]int{}}
 	w.crash("a b?")
 	earlier := func() *tool.Earlier {
 		return tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {"memo", "order"}})
@@ -143,7 +163,7 @@ func TestWhatACallInOtherWordsGets(t *testing.T) {
 	if got := verdict(earlier().Take(t.Context(), payTool, w.calls[1].Args)); got != "asks2" {
 		t.Errorf("the exact repeat of a call without a result is %s", got)
 	}
-	if got := verdict(earlier().Take(t.Context(), payTool, w.call("b").Args)); got != "asks2" {
+	if got := verdict(tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {"memo"}}).Take(t.Context(), payTool, w.call("b").Args)); got != "asks2" {
 		t.Errorf("its repeat in other words is %s", got)
 	}
 	if got := verdict(earlier().Take(t.Context(), tool.Tool{Name: "ship", Outside: true}, w.call("a").Args)); got != "made" {
@@ -151,11 +171,6 @@ func TestWhatACallInOtherWordsGets(t *testing.T) {
 	}
 	if value, _ := earlier().Made(payTool, w.call("a").Args); string(value) != "a" {
 		t.Errorf("one that now needs approval gets %q", value)
-	}
-
-	w.calls[0].Args = []byte(`{"order":"b","memo":"at 2 or 3"}`)
-	if got := verdict(earlier().Take(t.Context(), payTool, w.calls[1].Args)); got != "asks2" {
-		t.Errorf("beside a call that has all its words, the exact repeat is %s", got)
 	}
 }
 
@@ -177,7 +192,7 @@ func TestDenialsThatDoNotHelpEndInARefusal(t *testing.T) {
 func TestADenialConfirmsACallWithoutArguments(t *testing.T) {
 	lost := tool.Past{Tool: "pay", Outcome: events.CallMade}
 	for _, before := range [][]tool.Past{{lost}, {lost, lost}} {
-		w := &work{format: `{"order":%q,"memo":"at %d"}`, calls: before, made: map[string]int{"a": 1, "b": len(before) - 1}}
+		w := &work{format: apart, calls: before, made: map[string]int{"a": 1, "b": len(before) - 1}}
 		for runs := 1; w.run(t, "ab") != "done"; runs++ {
 			if runs > 4 {
 				t.Fatalf("after %d calls it does not finish", len(before))
