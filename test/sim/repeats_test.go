@@ -79,7 +79,7 @@ type careless struct {
 	stamps bool // it has new words at every start, and fails at the first error
 	memos  bool // those words have an argument of their own, so the node can always tell its calls apart
 
-	stopped atomic.Bool // the node could not tell which calls for the current mail were made, and has refused one
+	refused atomic.Bool // a call for the current mail, after so many denials that the node asks no more
 
 	lock    sync.Mutex
 	denials map[string]map[string]bool // by deed, the jobs
@@ -172,8 +172,8 @@ func (c *careless) program(ctx context.Context, mail string, mayConfirm bool, ca
 			if failure == "" {
 				break
 			}
-			if strings.Contains(failure, "it is not certain which") {
-				c.stopped.Store(true)
+			if strings.Contains(failure, "it may repeat an earlier call, and was denied") {
+				c.refused.Store(true)
 			}
 			if c.stamps {
 				return false
@@ -275,8 +275,8 @@ func (c *careless) think(r modeltest.Request) modeltest.Answer {
 }
 
 // TestSeedsRepeatNoCall: holders die at any time, and often during a call, under agents that reword, retry and reorder. The
-// person who decides never approves a repeat, and code confirms none. So each deed must be done exactly once, unless a program is
-// told that the node has stopped it.
+// person who decides never approves a repeat, and code confirms none. So each deed must be done exactly once. Only a program whose
+// calls differ in nothing but their ever new words may be stopped, since no denial shows which of them had an unknown outcome.
 func TestSeedsRepeatNoCall(t *testing.T) {
 	for name, runs := range map[string]string{
 		"model":   "{model: {prompt: Help.}}",
@@ -319,7 +319,7 @@ func (c *careless) play(t *testing.T) {
 
 	for i := range mails {
 		id := fmt.Sprint("m", i)
-		c.stopped.Store(false)
+		c.refused.Store(false)
 		for crash := range crashesEach {
 			var holder *nodetest.Node
 			c.Until(func() bool {
@@ -342,7 +342,7 @@ func (c *careless) play(t *testing.T) {
 		}
 
 		_, last := c.awaitDecided(id, c.approves)
-		stopped := c.stopped.Load() && !c.memos
+		stopped := last.Outcome == events.OutcomeFailed && c.stamps && !c.memos && c.refused.Load()
 		if last.Outcome != events.OutcomeDone && !stopped {
 			t.Errorf("%s is %s: %s", id, last.Outcome, last.Why)
 		}

@@ -110,8 +110,7 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 	denied := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return p.Tool != t.Name || p.Outcome != events.CallRefused })
 	lent := slices.DeleteFunc(slices.Clone(e.replayed), func(p Past) bool { return !p.lent })
 	open := slices.DeleteFunc(slices.Concat(lent, e.left), func(p Past) bool { return p.Tool != t.Name || !p.open() })
-	uncertain := slices.ContainsFunc(denied, func(p Past) bool { return p.Why == whyUncertain })
-	if len(open) > 0 && (uncertain || len(denied) >= maxDenials) {
+	if len(open) > 0 && len(denied) >= maxDenials {
 		return Match{Denied: &denied[len(denied)-1]}, -1
 	}
 

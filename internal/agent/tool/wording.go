@@ -15,11 +15,8 @@ import (
 // call. The program runs again after each decision, so without that it would never get past a timestamp.
 type Wording map[string][]string
 
-// What Deny notes on a call. Jobs keep these texts, so their words must stay.
-const (
-	whyConfirmed = "A person has confirmed that this call was made."
-	whyUncertain = "it is not certain which of the earlier calls were made"
-)
+// whyConfirmed is what Deny notes on a call. Jobs keep this text, so its words must stay.
+const whyConfirmed = "A person has confirmed that this call was made."
 
 // beyond returns the arguments that are not wording and in which call differs from p.
 func (w Wording) beyond(p, call Past) (names []string) {
@@ -84,11 +81,7 @@ func (w Wording) Deny(calls []Past, i int, call Past) (Wording, []Past) {
 	maps.Copy(next, w)
 
 	if p.hasResult() && w.covers(*p, call) { // another call took that result, and must come before a person
-		if slices.ContainsFunc(calls, func(q Past) bool { return q.open() && !q.hasResult() && w.covers(q, call) }) {
-			call.Why = whyUncertain
-		}
 		delete(next, call.Tool)
-
 		return next, append(calls, Past{Tool: call.Tool, At: call.At, Outcome: events.CallRefused, Why: call.Why})
 	}
 	if p.Args == nil {

@@ -77,8 +77,8 @@ func (w *work) run(t *testing.T, deeds string) string {
 // The deed has an argument of its own, or shares one with the time.
 const apart, inOne = `{"order":%q,"memo":"at %d"}`, `{"to":"sink","data":"%s at %d"}`
 
-// A program means two calls, and each of its first four runs takes either order. It may be stopped only where a call without an
-// answer differs from another in nothing but wording.
+// A program means two calls, and each of its first four runs takes either order. Both are made once.
+// It may then be stopped only where a call without an answer differs from another in nothing but wording.
 func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 	for _, format := range []string{apart, inOne} {
 		for _, first := range []string{"a", "a?", "a-", "a b", "a b?", "a b-"} {
@@ -93,9 +93,8 @@ func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 				}
 
 				mayStop := format == inOne && (first == "a b?" || (orders > 0 && strings.ContainsAny(first, "?-")))
-				stopped := end == "refused" && mayStop && w.made["a"] <= 1 && w.made["b"] <= 1
-				done := end == "done" && w.made["a"] == 1 && w.made["b"] == 1
-				if (!done && !stopped) || runs > 8 {
+				ended := (end == "done" && runs <= 8) || (mayStop && runs <= 24) // people are asked until ten denials have not helped
+				if !ended || w.made["a"] != 1 || w.made["b"] != 1 {
 					t.Errorf("%s after %q, orders %04b: %q after %d runs, with %v", format, first, orders, end, runs, w.made)
 				}
 			}
