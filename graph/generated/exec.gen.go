@@ -13233,7 +13233,7 @@ type ParkedMail {
   conversation: String
   "Its chain."
   chain: ID
-  "The place that it had in the stream of mail."
+  "The place that it had in the stream of mail, or would have had at the earliest."
   mailSequence: Position!
   "When it was parked."
   at: Time!

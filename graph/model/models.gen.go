@@ -1398,7 +1398,7 @@ type ParkedMail struct {
 	Conversation *string `json:"conversation"`
 	// Its chain.
 	Chain *string `json:"chain"`
-	// The place that it had in the stream of mail.
+	// The place that it had in the stream of mail, or would have had at the earliest.
 	MailSequence Position `json:"mailSequence"`
 	// When it was parked.
 	At time.Time `json:"at"`

@@ -102,7 +102,7 @@ func TestAProgramThatAlwaysRewordsGoesOnAfterADenial(t *testing.T) {
 				}
 
 				d.Advance(time.Second)
-				listed := fmt.Sprintf(`"edges":\[(\{"node":\{"tool":"shop__refund"\}\},?){%d}\]`, approvals) // the node died during the first
+				listed := fmt.Sprintf(`"edges":\[(\{"node":\{"tool":"shop__refund"\}\},?){%d}\]`, max(approvals, 1)) // the node died during the first, which only a confirmation shows
 				d.graphql(`{callsBetween(handle: "support", outcomes: [MADE]) {edges {node {tool}}}}`, listed)
 			})
 		})

@@ -113,7 +113,9 @@ func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, args json
 	switch m := c.earlier.Take(ctx, t, args); {
 	case m.Value != nil:
 		c.denied.CompareAndSwap(false, m.Confirmed) // if the agent needs the result, no retry brings it
-		noteReplay(ctx)
+		if !m.First {
+			noteReplay(ctx)
+		}
 
 		return m.Value, nil
 	case m.Denied != nil:
@@ -123,9 +125,6 @@ func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, args json
 		return nil, errcode.New(errcode.OnRecord, "%s refused: it may repeat an earlier call of this work", t.Name)
 	case m.Again != nil:
 		call.Totals = nil // it has no second effect, and was charged the first time
-		if m.Again.Outcome == events.CallMade {
-			noteReplay(ctx)
-		}
 		if p := m.Again; p.Scope != c.turn.Caller().Scope() {
 			// On record for all the mail of that batch, so that none of the others takes the same call for its own.
 			call.Repeats = &events.CallRepeat{WorkKey: p.Work, Nth: p.Nth, For: call.EventIDs}

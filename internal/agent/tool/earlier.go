@@ -58,6 +58,7 @@ type Match struct {
 	Open   []Past          // the calls that it may repeat, oldest first
 
 	Confirmed bool // Value only says that a person has found the call made
+	First     bool // no agent has got a result of that call yet, so no turn's record shows it as made
 }
 
 // Match returns what would become of a call.
@@ -117,7 +118,9 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 	return Match{Open: open}, -1
 }
 
-func answer(t Tool, p Past) Match { return Match{Value: noted(t, p), Confirmed: len(p.Value) == 0} }
+func answer(t Tool, p Past) Match {
+	return Match{Value: noted(t, p), Confirmed: p.Why == whyConfirmed, First: len(p.Value) == 0}
+}
 
 // reworded returns the index of the record with a result that a call repeats in other words, or -1. The caller holds mu.
 func (e *Earlier) reworded(t Tool, args json.RawMessage) int {
@@ -154,6 +157,9 @@ func (e *Earlier) close(t Tool, i int, replayed bool, args json.RawMessage) {
 	p := e.left[i]
 	p.lent = p.Same != SameCall(t.Name, args)
 	e.left = slices.Delete(e.left, i, i+1)
+	if replayed && len(p.Value) == 0 {
+		p.Value = noted(t, p)
+	}
 	if replayed {
 		e.replayed = append(e.replayed, p)
 	}

@@ -71,3 +71,18 @@ func TestACallIsJudgedByTheRulesOfItsFeatureLevel(t *testing.T) {
 		}
 	}
 }
+
+func TestARepeatAfterADecisionNeedsNoApproval(t *testing.T) {
+	for replayed, violations := range map[bool]int{true: 0, false: 1} {
+		s := newShop()
+		s.revise(noApproval...)
+		s.revise()
+		step := refundStep(refundArgs, false)
+		step.Replayed = replayed
+		s.add(s.attempt("r", "m1", step))
+
+		if got := s.check().Violations; len(got) != violations {
+			t.Errorf("replayed: %t; got %q", replayed, got)
+		}
+	}
+}
