@@ -85,9 +85,8 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	verdict := rules.From(ctx)
 
 	if suspends || verdict.Then != "" {
-		if value, made := c.earlier.Made(t, args); made {
-			noteReplay(ctx)
-			return value, nil
+		if m := c.earlier.Made(t, args); m.Value != nil {
+			return c.replay(ctx, m), nil
 		}
 	}
 	if verdict.Then == company.Deny || (verdict.Then != "" && !suspends) {
@@ -112,12 +111,7 @@ func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, args json
 
 	switch m := c.earlier.Take(ctx, t, args); {
 	case m.Value != nil:
-		c.denied.CompareAndSwap(false, m.Confirmed) // if the agent needs the result, no retry brings it
-		if !m.First {
-			noteReplay(ctx)
-		}
-
-		return m.Value, nil
+		return c.replay(ctx, m), nil
 	case m.Denied != nil:
 		c.denied.Store(true)
 		return nil, errcode.New(errcode.Denied, "%s refused: it may repeat an earlier call, and was denied: %s", t.Name, cmp.Or(m.Denied.Why, "no reason was given"))
@@ -133,6 +127,16 @@ func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, args json
 	}
 
 	return c.recordAndDo(ctx, t, call, args)
+}
+
+// replay answers a call with an earlier one's result.
+func (c *fencedCalls) replay(ctx context.Context, m tool.Match) json.RawMessage {
+	c.denied.CompareAndSwap(false, m.Confirmed) // if the agent needs the result, no retry brings it
+	if replayed, ok := ctx.Value(replayedKey{}).(*bool); ok {
+		*replayed = !m.Unlisted
+	}
+
+	return m.Value
 }
 
 // recordAndDo attests a call, records it in the seat's memory, and makes it.
@@ -168,8 +172,7 @@ func (c *fencedCalls) recordAndDo(ctx context.Context, t tool.Tool, call events.
 func (c *fencedCalls) deny(ctx context.Context, t tool.Tool, name string, args json.RawMessage, verdict rules.Verdict) (json.RawMessage, error) {
 	m := c.earlier.Match(ctx, t, args)
 	if m.Value != nil {
-		noteReplay(ctx)
-		return m.Value, nil
+		return c.replay(ctx, m), nil
 	}
 
 	c.called(t, events.CallRefused, 0)

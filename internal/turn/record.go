@@ -170,14 +170,8 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 	}
 }
 
+// replayedKey leads from a call's context to the Replayed of its step.
 type replayedKey struct{}
-
-// noteReplay marks the step of the call that has this context as one without an effect of its own.
-func noteReplay(ctx context.Context) {
-	if replayed, ok := ctx.Value(replayedKey{}).(*bool); ok {
-		*replayed = true
-	}
-}
 
 // Call implements runner.Calls, and adds the call to the record.
 func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {

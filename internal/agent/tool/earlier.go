@@ -58,7 +58,7 @@ type Match struct {
 	Open   []Past          // the calls that it may repeat, oldest first
 
 	Confirmed bool // Value only says that a person has found the call made
-	First     bool // no agent has got a result of that call yet, so no turn's record shows it as made
+	Unlisted  bool // see Past
 }
 
 // Match returns what would become of a call.
@@ -104,7 +104,7 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 	if !t.Recorded() || ctx.Value(confirmed{}) != nil { // a tool that only reads has records for its totals
 		return Match{}, find(Past.open)
 	}
-	if i := e.reworded(t, args); i >= 0 && find(Past.open) < 0 {
+	if i := e.reworded(t, args); i >= 0 {
 		return answer(t, e.left[i]), i
 	}
 
@@ -119,11 +119,16 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 }
 
 func answer(t Tool, p Past) Match {
-	return Match{Value: noted(t, p), Confirmed: p.Why == whyConfirmed, First: len(p.Value) == 0}
+	return Match{Value: noted(t, p), Confirmed: len(p.Value) == 0, Unlisted: p.Unlisted}
 }
 
 // reworded returns the index of the record with a result that a call repeats in other words, or -1. The caller holds mu.
 func (e *Earlier) reworded(t Tool, args json.RawMessage) int {
+	same := SameCall(t.Name, args)
+	if slices.ContainsFunc(e.left, func(p Past) bool { return p.Same == same && p.open() }) { // it repeats that one
+		return -1
+	}
+
 	call := Past{Tool: t.Name, Args: args}
 	fitting := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return !p.open() || !e.wording.covers(p, call) })
 	near := e.wording.Nearest(fitting, call)
@@ -132,8 +137,8 @@ func (e *Earlier) reworded(t Tool, args json.RawMessage) int {
 }
 
 // Made answers a call that a rule now stops, or that now needs approval, if the agent made it before. Otherwise it would be
-// made twice, or pass for not made.
-func (e *Earlier) Made(t Tool, args json.RawMessage) (value json.RawMessage, ok bool) {
+// made twice, or pass for not made. For any other call, the Match is zero.
+func (e *Earlier) Made(t Tool, args json.RawMessage) Match {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	same := SameCall(t.Name, args)
@@ -142,13 +147,13 @@ func (e *Earlier) Made(t Tool, args json.RawMessage) (value json.RawMessage, ok 
 		i = e.reworded(t, args)
 	}
 	if i < 0 {
-		return nil, false
+		return Match{}
 	}
 
-	value = noted(t, e.left[i])
+	m := answer(t, e.left[i])
 	e.close(t, i, true, args)
 
-	return value, true
+	return m
 }
 
 // close uses up a record. Several attempts may have made the call of a Once tool under the same ids, with one effect, so
@@ -157,10 +162,8 @@ func (e *Earlier) close(t Tool, i int, replayed bool, args json.RawMessage) {
 	p := e.left[i]
 	p.lent = p.Same != SameCall(t.Name, args)
 	e.left = slices.Delete(e.left, i, i+1)
-	if replayed && len(p.Value) == 0 {
-		p.Value = noted(t, p)
-	}
 	if replayed {
+		p.Unlisted = false
 		e.replayed = append(e.replayed, p)
 	}
 	if t.Once {

@@ -28,6 +28,8 @@ type Past struct {
 	Mail []string `json:"-"`
 	// Approved: the node made the call for a person, not the agent.
 	Approved bool `json:"-"`
+	// Unlisted: a person has confirmed the call, and no step of a turn shows it as made yet. Its first repeat stands for it.
+	Unlisted bool `json:"-"`
 	// Resembles is set if only the archive knows of the call, after a restore. The record then lacks Args, Value and Same, and
 	// this reports whether the call may have had these arguments.
 	Resembles func(args json.RawMessage) bool `json:"-"`

@@ -89,6 +89,7 @@ func (w Wording) Deny(calls []Past, i int, call Past) (Wording, []Past) {
 		p.Args = call.Args
 	}
 	if !p.hasResult() {
+		p.Unlisted = p.Outcome != events.CallMade
 		p.Outcome = events.CallMade
 		p.Why = whyConfirmed
 	}

@@ -48,7 +48,7 @@ func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 		if room -= len(p.Args) + len(p.Value); room < 0 {
 			p.Args, p.Value = tool.Shown([]tool.Past{p})[0].Args, nil
 		}
-		r.Open = append(r.Open, jobstore.OpenCall{Past: p, Same: p.Same})
+		r.Open = append(r.Open, jobstore.OpenCall{Past: p, Same: p.Same, Unlisted: p.Unlisted})
 	}
 	if a.requested != nil && job.TraitsOf(a.requested.Kind).Judged {
 		r.Requested = tool.SameCall(a.requested.Tool, json.RawMessage(a.text))

@@ -33,13 +33,15 @@ type Repeats struct {
 // OpenCall is the stored form of an open call.
 type OpenCall struct {
 	tool.Past
-	Same string `json:"same"`
+	Same     string `json:"same"`
+	Unlisted bool   `json:"unlisted,omitempty"`
 }
 
 // Calls returns the open calls.
 func (r Repeats) Calls() (open []tool.Past) {
 	for _, c := range r.Open {
 		c.Past.Same = c.Same
+		c.Past.Unlisted = c.Unlisted
 		open = append(open, c.Past)
 	}
 
