@@ -85,7 +85,7 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	verdict := rules.From(ctx)
 
 	if suspends || verdict.Then != "" {
-		if m := c.earlier.Made(t, args); m.Value != nil {
+		if m := c.earlier.Made(ctx, t, args); m.Value != nil {
 			return c.replay(ctx, m), nil
 		}
 	}

@@ -138,12 +138,12 @@ func (e *Earlier) reworded(t Tool, args json.RawMessage) int {
 
 // Made answers a call that a rule now stops, or that now needs approval, if the agent made it before. Otherwise it would be
 // made twice, or pass for not made. For any other call, the Match is zero.
-func (e *Earlier) Made(t Tool, args json.RawMessage) Match {
+func (e *Earlier) Made(ctx context.Context, t Tool, args json.RawMessage) Match {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	same := SameCall(t.Name, args)
 	i := slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && !p.Approved && p.hasResult() })
-	if i < 0 {
+	if i < 0 && ctx.Value(confirmed{}) == nil {
 		i = e.reworded(t, args)
 	}
 	if i < 0 {

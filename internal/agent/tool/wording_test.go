@@ -168,10 +168,13 @@ func TestWhatACallInOtherWordsGets(t *testing.T) {
 	if got := verdict(earlier().Take(t.Context(), tool.Tool{Name: "ship", Outside: true}, w.call("a").Args)); got != "made" {
 		t.Errorf("a call of another tool is %s", got)
 	}
-	if value := earlier().Made(payTool, w.call("a").Args).Value; string(value) != "a" {
+	if value := earlier().Made(t.Context(), payTool, w.call("a").Args).Value; string(value) != "a" {
 		t.Errorf("one that now needs approval gets %q", value)
 	}
-	if value := earlier().Made(payTool, w.calls[1].Args).Value; value != nil {
+	if value := earlier().Made(tool.Confirmed(t.Context()), payTool, w.call("a").Args).Value; value != nil {
+		t.Errorf("a confirmed call that needs approval gets %q", value)
+	}
+	if value := earlier().Made(t.Context(), payTool, w.calls[1].Args).Value; value != nil {
 		t.Errorf("the exact repeat of a call without a result gets %q while it waits", value)
 	}
 }
