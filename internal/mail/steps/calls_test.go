@@ -106,7 +106,7 @@ func TestCallStoredTwiceIsListedOnce(t *testing.T) {
 func TestAReplayedResultIsNoSecondCall(t *testing.T) {
 	withRig(t, func(t *testing.T, r *rig) {
 		paid := tool.Past{Tool: "shop__refund", Same: tool.SameCall("", nil), Outcome: events.CallMade, Value: []byte(`{"content":[{"type":"text","text":"paid"}]}`)}
-		replayed, _ := tool.NewEarlier(tool.Run{}, []tool.Past{paid}, nil).Made(tool.Tool{Hints: []byte(`{}`)}, nil)
+		replayed := tool.NewEarlier(tool.Run{}, []tool.Past{paid}, nil).Made(t.Context(), tool.Tool{Hints: []byte(`{}`)}, nil).Value
 		echoed := strings.Replace(string(paid.Value), "paid", "An earlier attempt at this work made this call at noon", 1)
 
 		for name, attempts := range map[string][][][]byte{
