@@ -255,11 +255,20 @@ func (b browser) do(line string, body []byte, headers ...string) (*http.Response
 		here, there := net.Pipe()
 		select {
 		case b.node.calls <- conn{there, b.from}:
-			return here, nil
+			return patientConn{here}, nil
 		case <-b.node.ctx.Done():
 			return nil, net.ErrClosed
 		}
 	}}).RoundTrip(req)
+}
+
+// A patientConn drops what it writes after the server has hung up, as a socket's buffer does. Otherwise the failed write
+// would race with the server's answer.
+type patientConn struct{ net.Conn }
+
+func (c patientConn) Write(p []byte) (int, error) {
+	_, _ = c.Conn.Write(p) // a read reports the end
+	return len(p), nil
 }
 
 // call returns the status and the body as one text.
