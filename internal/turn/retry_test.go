@@ -159,7 +159,9 @@ func TestABacklogBehindFailedMailStopsNoOtherConversation(t *testing.T) {
 		}
 
 		w.play("b1 c1 resume 1m")
-		if turns := slices.DeleteFunc(w.began(), func(turn string) bool { return turn == "a1" }); !slices.Equal(turns, []string{"b1", "c1"}) {
+		turns := slices.DeleteFunc(w.began(), func(turn string) bool { return turn == "a1" })
+		slices.Sort(turns) // with concurrency, they begin together
+		if !slices.Equal(turns, []string{"b1", "c1"}) {
 			w.t.Errorf("ran %q", turns)
 		}
 
