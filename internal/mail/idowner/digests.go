@@ -3,6 +3,7 @@ package idowner
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -64,7 +65,11 @@ func (d Digests) AgainstRecord(ctx context.Context, o mailid.Owner, c events.Tur
 		return v, nil
 	}
 
-	attempts, _ := d.Attempts(ctx, c.Handle, c.EventID) // what cannot be read proves nothing
+	attempts, err := d.Attempts(ctx, c.Handle, c.EventID)
+	if err != nil && !errors.Is(err, steps.ErrTooLarge) { // a refusal would have the sender repeat the work under a new id
+		return mailid.Unknown, fmt.Errorf("%w: %s", ErrOwnerUnread, err.Error())
+	}
+
 	first := o
 	if first.Content = recordedContent(attempts, c); first.Content == "" {
 		return mailid.Unproven, nil

@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/mail/idowner"
+	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
 func TestWhichPlacesAreRead(t *testing.T) {
@@ -42,6 +43,20 @@ func TestWhichPlacesAreRead(t *testing.T) {
 	} {
 		if got, err := c.places.Read(t.Context()); !errors.Is(err, c.err) || got != c.want {
 			t.Errorf("%s: got %+v, %v; want %+v, %v", name, got, err, c.want, c.err)
+		}
+	}
+}
+
+// A completion of release 0.6.0 has no digests. While the record of its turn cannot be read, a repeat is not refused.
+func TestARecordThatCannotBeReadRefusesNothing(t *testing.T) {
+	for failure, want := range map[error]mailid.Verdict{
+		nil: mailid.Unproven, steps.ErrTooLarge: mailid.Unproven, events.ErrUnavailable: mailid.Unknown,
+	} {
+		d := idowner.Digests{Attempts: func(context.Context, string, string) ([]steps.Attempt, error) { return nil, failure }}
+
+		got, err := d.AgainstRecord(t.Context(), mailid.Owner{Content: "c", Exact: true}, events.TurnCompleted{EventID: "m"})
+		if got != want || errors.Is(err, idowner.ErrOwnerUnread) != (want == mailid.Unknown) {
+			t.Errorf("after %v the verdict is %v, with %v", failure, got, err)
 		}
 	}
 }
