@@ -27,20 +27,18 @@ var (
 )
 
 // openJob returns the job on which a seat suspends for a mail. It sends the mail, which changes nothing the second time.
-func (n *node) openJob(seat, mail string) string {
+// That repeat is refused if a release has completed the mail, and has ended before the record of its turn was written.
+func (n *node) openJob(seat, mail string, flags ...string) string {
 	n.t.Helper()
-	return jobID.FindString(n.do("send "+seat+" --id "+mail+" --wait", `"job-`))
-}
-
-// openedJob returns the job that openJob has opened. A repeat of that mail is refused if its release has left no record of its data.
-func (n *node) openedJob(seat, mail string) string {
-	n.t.Helper()
-	out, err := n.try(n.t.Context(), n.build, "send "+seat+" --id "+mail+" --wait")
+	out, err := n.try(n.t.Context(), n.build, "send "+seat+" --id "+mail+" --wait "+strings.Join(flags, " "))
 	if err != nil && strings.Contains(fmt.Sprint(out, err), "no longer known") {
 		return jobID.FindString(n.do("turn explain "+seat+" "+mail+" -o json", `"job-`))
 	}
+	if err != nil || !jobID.MatchString(out) {
+		n.t.Fatalf("the mail %s to %s has opened no job: %s, %v", mail, seat, out, err)
+	}
 
-	return n.openJob(seat, mail)
+	return jobID.FindString(out)
 }
 
 // ordered lists the mail for which the shop was called.
@@ -74,7 +72,7 @@ func (n *node) storeOffice(name string) {
 func (n *node) finishOffice(name, sandboxOutcome string) {
 	jobs := map[string]string{}
 	for kind, seat := range officeJobs {
-		jobs[kind] = n.openedJob(seat, name)
+		jobs[kind] = n.openJob(seat, name)
 	}
 	n.do("job show "+jobs["approval"]+" -o json", `"WAITING"`, `"for": "`+name+`"`, `"to": "ada"`)
 	n.do("job show "+jobs["question"]+" -o json", `"WAITING"`, "Which size?")

@@ -116,7 +116,7 @@ func (w *workshop) order(mail string) {
 
 // pack returns the job of a task for a placed sandbox. It sends the task, which changes nothing the second time.
 func (w *workshop) pack(task string) string {
-	return jobID.FindString(w.do(fmt.Sprintf(`send packer --id %s --conversation %[1]s --data '{"text":%[1]q}' --wait`, task), `"job-`))
+	return w.openJob("packer", task, fmt.Sprintf(`--conversation %s --data '{"text":%[1]q}'`, task))
 }
 
 // auditArchive checks that the archive is legal, and still has all that the last audit saw.
