@@ -77,9 +77,7 @@ type careless struct {
 	starts atomic.Int64
 	plain  bool // it is a program without a model
 	stamps bool // it has new words at every start, and fails at the first error
-	memos  bool // those words have an argument of their own, so the node can always tell its calls apart
-
-	refused atomic.Bool // a call for the current mail, after so many denials that the node asks no more
+	memos  bool // those words have an argument of their own
 
 	lock    sync.Mutex
 	denials map[string]map[string]bool // by deed, the jobs
@@ -171,9 +169,6 @@ func (c *careless) program(ctx context.Context, mail string, mayConfirm bool, ca
 			failure := call(name, args, mayConfirm && i == 1 && c.done(deed) == 0)
 			if failure == "" {
 				break
-			}
-			if strings.Contains(failure, "it may repeat an earlier call, and was denied") {
-				c.refused.Store(true)
 			}
 			if c.stamps {
 				return false
@@ -275,8 +270,7 @@ func (c *careless) think(r modeltest.Request) modeltest.Answer {
 }
 
 // TestSeedsRepeatNoCall: holders die at any time, and often during a call, under agents that reword, retry and reorder. The
-// person who decides never approves a repeat, and code confirms none. So each deed must be done exactly once. Only a program whose
-// calls differ in nothing but their ever new words may be stopped, since no denial shows which of them had an unknown outcome.
+// person who decides never approves a repeat, and code confirms none. So each deed must be done exactly once.
 func TestSeedsRepeatNoCall(t *testing.T) {
 	for name, runs := range map[string]string{
 		"model":   "{model: {prompt: Help.}}",
@@ -319,7 +313,6 @@ func (c *careless) play(t *testing.T) {
 
 	for i := range mails {
 		id := fmt.Sprint("m", i)
-		c.refused.Store(false)
 		for crash := range crashesEach {
 			var holder *nodetest.Node
 			c.Until(func() bool {
@@ -342,12 +335,11 @@ func (c *careless) play(t *testing.T) {
 		}
 
 		_, last := c.awaitDecided(id, c.approves)
-		stopped := last.Outcome == events.OutcomeFailed && c.stamps && !c.memos && c.refused.Load()
-		if last.Outcome != events.OutcomeDone && !stopped {
+		if last.Outcome != events.OutcomeDone {
 			t.Errorf("%s is %s: %s", id, last.Outcome, last.Why)
 		}
 		for _, deed := range deedsOf(id) {
-			if times := c.done(deed); times > 1 || (times == 0 && !stopped) {
+			if times := c.done(deed); times != 1 {
 				t.Errorf("%s was done %d times; the shop sold %q", deed, times, c.sales())
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -11,24 +12,64 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// Wording has, by tool, the arguments in which a program's calls have differed although a person found them to be the same
+// Wording has, by tool, the parts in which a program's calls have differed although a person found them to be the same
 // call. The program runs again after each decision, so without that it would never get past a timestamp.
-type Wording map[string][]string
+type Wording map[string][]Part
+
+// A Part is one number in an argument, or the argument's text around its numbers. So the time in "order 42 at 12:05" can
+// be wording while the order is not.
+type Part struct {
+	Argument string `json:"argument"`
+	Number   int    `json:"number,omitempty"` // its place among the argument's numbers, from 1
+}
 
 // whyConfirmed is what Deny notes on a call. Jobs keep this text, so its words must stay.
 const whyConfirmed = "A person has confirmed that this call was made."
 
-// beyond returns the arguments that are not wording and in which call differs from p.
-func (w Wording) beyond(p, call Past) (names []string) {
-	var was, is map[string]json.RawMessage
-	_, _ = json.Unmarshal(p.Args, &was), json.Unmarshal(call.Args, &is) // if they are not kept, all differ
-	for _, name := range slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(is)) {
-		if canonical(was[name]) != canonical(is[name]) && !slices.Contains(w[p.Tool], name) && !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+// maxNumbers bounds the parts of an argument. Further numbers belong to its text.
+const maxNumbers = 32
+
+// word keeps a time, a date, an amount or a UUID in one piece. A word that has a digit counts as a number.
+var word = regexp.MustCompile(`[\pL\pN]+(?:[-:.][\pL\pN]+)*`)
+
+// partsOf has no parts for arguments that were not kept.
+func partsOf(args json.RawMessage) map[Part]string {
+	var byName map[string]json.RawMessage
+	_ = json.Unmarshal(args, &byName)
+
+	parts := map[Part]string{}
+	for name, value := range byName {
+		number := Part{Argument: name}
+		parts[Part{Argument: name}] = word.ReplaceAllStringFunc(canonical(value), func(w string) string {
+			if number.Number == maxNumbers || !strings.ContainsFunc(w, unicode.IsDigit) {
+				return w
+			}
+			number.Number++
+			parts[number] = w
+
+			return "0"
+		})
 	}
 
-	return names
+	return parts
+}
+
+// differences returns the parts in which call differs from p.
+func differences(p, call Past) (parts []Part) {
+	was, is := partsOf(p.Args), partsOf(call.Args)
+	for part, text := range was {
+		if text != is[part] {
+			parts = append(parts, part)
+		}
+		delete(is, part)
+	}
+
+	return slices.AppendSeq(parts, maps.Keys(is))
+}
+
+// beyond returns the differences that are not wording.
+func (w Wording) beyond(p, call Past) []Part {
+	return slices.DeleteFunc(differences(p, call), func(part Part) bool { return slices.Contains(w[p.Tool], part) })
 }
 
 // covers reports whether call is p in other words.
@@ -39,35 +80,81 @@ func (w Wording) covers(p, call Past) bool {
 // Nearest returns the open call from which call differs in the fewest arguments, or the zero Past.
 //
 // Among equals it is one with a result. To take a call for made that was not would leave a result over, which another call
-// could get without being made. So shared words only choose among results, and never show that a call was made.
+// could get without being made. So shared words only choose among results, and a call without one must be plainly nearer.
 func (w Wording) Nearest(open []Past, call Past) Past {
-	open = slices.DeleteFunc(slices.Clone(open), func(p Past) bool { return p.Resembles != nil || (p.lent && !w.covers(p, call)) })
-	if len(open) == 0 {
+	// A call whose arguments are gone is far from every call, so it would never be chosen before a result that is taken.
+	someUnseen := slices.ContainsFunc(open, func(p Past) bool { return p.Args == nil })
+
+	var all []distance
+	for _, p := range open {
+		taken := p.lent && someUnseen && !w.covers(p, call)
+		if p.Resembles == nil && !taken {
+			all = append(all, w.distance(p, call))
+		}
+	}
+	if len(all) == 0 {
 		return Past{}
 	}
 
-	words := func(p Past) map[string]bool {
-		set := map[string]bool{}
-		for word := range strings.FieldsFuncSeq(canonical(p.Args), func(r rune) bool { return !unicode.In(r, unicode.Letter, unicode.Digit) }) {
-			set[word] = true
-		}
-
-		return set
-	}
-	said := words(call)
-	likeness := func(p Past) int {
-		if !p.hasResult() {
-			return -1
-		}
-		shared := words(p)
-		maps.DeleteFunc(shared, func(word string, _ bool) bool { return !said[word] })
-
-		return len(shared)
-	}
-
-	return slices.MinFunc(open, func(p, q Past) int {
-		return cmp.Or(len(w.beyond(p, call))-len(w.beyond(q, call)), likeness(q)-likeness(p))
+	slices.SortStableFunc(all, func(d, e distance) int {
+		return cmp.Or(d.arguments-e.arguments, len(d.beyond)-len(e.beyond), e.shared-d.shared)
 	})
+	all = slices.DeleteFunc(slices.Clone(all), func(d distance) bool { return d.arguments > all[0].arguments })
+	i := slices.IndexFunc(all, func(d distance) bool {
+		return d.hasResult() || !slices.ContainsFunc(all, func(e distance) bool { return e.hasResult() && !d.plainlyNearer(e) })
+	})
+
+	return all[i].Past
+}
+
+// A distance says how far a call is from an earlier one.
+type distance struct {
+	Past
+	beyond    []Part
+	arguments int  // that differ beyond wording
+	shared    int  // words
+	sameText  bool // they differ in nothing but numbers
+	sameForm  bool // they have their words in the same places
+}
+
+func (w Wording) distance(p, call Past) distance {
+	d := distance{Past: p, beyond: w.beyond(p, call)}
+	d.sameText = !slices.ContainsFunc(differences(p, call), func(part Part) bool { return part.Number == 0 })
+	d.sameForm = word.ReplaceAllString(canonical(p.Args), "") == word.ReplaceAllString(canonical(call.Args), "")
+
+	arguments := map[string]bool{}
+	for _, part := range d.beyond {
+		if !slices.Contains(w[p.Tool], Part{Argument: part.Argument}) { // in a text that is written anew, no number has a place
+			arguments[part.Argument] = true
+		}
+	}
+	d.arguments = len(arguments)
+
+	said := wordsOf(call)
+	for text := range wordsOf(p) {
+		if said[text] {
+			d.shared++
+		}
+	}
+
+	return d
+}
+
+func wordsOf(p Past) map[string]bool {
+	set := map[string]bool{}
+	for _, text := range word.FindAllString(canonical(p.Args), -1) {
+		set[text] = true
+	}
+
+	return set
+}
+
+// plainlyNearer reports whether all three calls fill in one template, d differs in numbers alone, and e in the same ones and in more.
+func (d distance) plainlyNearer(e distance) bool {
+	onlyHere := func(part Part) bool { return !slices.Contains(e.beyond, part) }
+	oneTemplate := d.sameText && e.sameForm && e.arguments > 0
+
+	return oneTemplate && len(d.beyond) < len(e.beyond) && !slices.ContainsFunc(d.beyond, onlyHere)
 }
 
 // Deny returns the wording and the calls once a person has found that call repeats calls[i], or none of them if i is -1.
@@ -97,7 +184,9 @@ func (w Wording) Deny(calls []Past, i int, call Past) (Wording, []Past) {
 	more := w.beyond(*p, call)
 	next[call.Tool] = slices.Concat(w[call.Tool], more)
 	for k, q := range calls {
-		mayBeSame := func(r Past) bool { return r.hasResult() && !r.Is(q) && next.covers(r, q) }
+		mayBeSame := func(r Past) bool {
+			return r.hasResult() && r.Tool == q.Tool && !r.Is(q) && next.distance(r, q).arguments == 0
+		}
 		if len(more) > 0 && q.Tool == call.Tool && q.Why == whyConfirmed && slices.ContainsFunc(calls, mayBeSame) { // only wording told them apart
 			calls[k].Outcome = events.CallUnknown
 			calls[k].Why = ""

@@ -2,6 +2,8 @@ package tool_test
 
 import (
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -15,15 +17,20 @@ var payTool = tool.Tool{Name: "pay", Outside: true}
 
 // work is a program that words its calls anew in each run, and a person who looks which of them were made.
 type work struct {
-	format  string // of the arguments, with the deed and the time
+	format  string        // of the arguments, with the deed and the time
+	reword  func() string // if not nil, it gives each call a format of its own
 	now     int64
 	calls   []tool.Past
 	wording tool.Wording
 	made    map[string]int
+	swapped bool // a call has got the result of another deed
 }
 
 func (w *work) call(deed string) tool.Past {
 	w.now++
+	if w.reword != nil {
+		w.format = w.reword()
+	}
 	args := fmt.Appendf(nil, w.format, deed, w.now)
 
 	return tool.Past{Tool: "pay", Args: args, Same: tool.SameCall("pay", args), At: time.Unix(w.now, 0)}
@@ -58,6 +65,7 @@ func (w *work) run(t *testing.T, deeds string) string {
 		p := w.call(deed)
 		switch m := earlier.Take(t.Context(), payTool, p.Args); {
 		case m.Value != nil:
+			w.swapped = w.swapped || (!m.Confirmed && string(m.Value) != deed)
 		case m.Denied != nil:
 			return "refused"
 		case len(m.Open) == 0:
@@ -77,10 +85,15 @@ func (w *work) run(t *testing.T, deeds string) string {
 // The deed has an argument of its own, or shares one with the time.
 const apart, inOne = `{"order":%q,"memo":"at %d"}`, `{"to":"sink","data":"%s at %d"}`
 
-// A program means two calls, and each of its first four runs takes either order. Both are made once.
-// It may then be stopped only where a call without an answer differs from another in nothing but wording.
+var timeInMemo = tool.Part{Argument: "memo", Number: 1}
+
+// A program means two calls, and each of its first four runs takes either order. Both are made once, and each gets its own result.
 func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
-	for _, format := range []string{apart, inOne} {
+	for _, format := range []string{
+		apart, inOne,
+		`{"data":{"at":"2027-01-09T11:05:%02[2]d.5Z","order":"A-17%[1]s","trace":"%[2]d0e8-e29b"}}`,
+		`{"text":"[%[2]d] Refund order 4%[1]s with 12.50"}`,
+	} {
 		for _, first := range []string{"a", "a?", "a-", "a b", "a b?", "a b-"} {
 			for orders := range 1 << 4 {
 				w := &work{format: format, made: map[string]int{}}
@@ -92,12 +105,47 @@ func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 					end = w.run(t, []string{"ab", "ba"}[orders>>min(runs, 3)&1])
 				}
 
-				mayStop := format == inOne && (first == "a b?" || (orders > 0 && strings.ContainsAny(first, "?-")))
-				ended := (end == "done" && runs <= 8) || (mayStop && runs <= 24) // people are asked until ten denials have not helped
-				if !ended || w.made["a"] != 1 || w.made["b"] != 1 {
+				if end != "done" || runs > 5 || w.made["a"] != 1 || w.made["b"] != 1 {
 					t.Errorf("%s after %q, orders %04b: %q after %d runs, with %v", format, first, orders, end, runs, w.made)
 				}
+				if w.swapped {
+					t.Errorf("%s after %q, orders %04b: a call has got the other's result", format, first, orders)
+				}
 			}
+		}
+	}
+}
+
+// A program means three calls, and takes any order in each run. With a fixed text it always ends. If it writes its texts freely, it
+// may be refused, but it never ends without having made each call once.
+func TestSeedsOfProgramsThatReword(t *testing.T) {
+	texts := []string{
+		`{"memo":"pay order %s1 at %d"}`, `{"memo":"refund %s1, as agreed at %d"}`, `{"memo":"%[2]d: 20 for %[1]s1"}`,
+		`{"memo":"pay order %s at %d"}`, `{"memo":"give %s the money back%.0[1]s"}`, `{"memo":"pay %[1]s1"}`,
+	}
+	for seed := range uint64(300) {
+		draw := rand.New(rand.NewPCG(seed, 0))
+		pick := func() string { return texts[draw.IntN(len(texts))] }
+		w := &work{format: pick(), made: map[string]int{}}
+		free := seed%2 == 1
+		if free {
+			w.reword = pick
+		}
+		first := "a b c"[:1+2*draw.IntN(3)] + []string{"", "?", "-"}[draw.IntN(3)]
+		w.crash(first)
+
+		var end string
+		for runs := 0; end == "" && runs < 100; runs++ {
+			end = w.run(t, []string{"abc", "acb", "bac", "bca", "cab", "cba"}[draw.IntN(6)])
+		}
+
+		once := maps.Equal(w.made, map[string]int{"a": 1, "b": 1, "c": 1})
+		twice := slices.Max(slices.Collect(maps.Values(w.made))) > 1
+		if twice || end == "" || (end == "done" && !once) {
+			t.Errorf("seed %d, after %q: it ends with %q, and has made %v", seed, first, end, w.made)
+		}
+		if !free && (end != "done" || w.swapped) {
+			t.Errorf("seed %d, %s after %q: it ends with %q; results are swapped: %t", seed, w.format, first, end, w.swapped)
 		}
 	}
 }
@@ -122,6 +170,10 @@ func TestADenialLeavesNoResultOver(t *testing.T) {
 		"approved in its place": {[]tool.Past{past("a refund, please", 1, ""), past("pay it back", 2, "1")}, []string{"a refund, now"}},
 		"in its first words":    {[]tool.Past{past("a refund, please", 1, ""), past("pay it back", 2, "1")}, []string{"a refund, please", "a refund"}},
 		"in another's manner":   {[]tool.Past{past("refund", 1, "1"), past("fee, as we have agreed", 2, "")}, []string{"refund, as we have agreed"}},
+		"with fewer numbers":    {[]tool.Past{past("refund 20", 1, "1"), past("pay the fee", 2, "")}, []string{"refund 20 now", "pay the money back"}},
+		"with another's verb":   {[]tool.Past{past("refund 41", 1, "1"), past("pay 42", 2, "")}, []string{"pay 41"}},
+		"in another's place":    {[]tool.Past{past("step 1 of run 1: 41", 1, "1"), past("step 2 of run 2: 42", 2, "")}, []string{"step 2 of run 2: 41"}},
+		"in another's template": {[]tool.Past{past("refund Ann", 1, "1"), past("20 for order 7", 2, "")}, []string{"30 for order 9"}},
 		"in another's words":    {[]tool.Past{past("refund", 1, "1"), past("pay the fee", 2, "")}, []string{"pay the money back"}},
 	} {
 		var wording tool.Wording
@@ -132,8 +184,9 @@ func TestADenialLeavesNoResultOver(t *testing.T) {
 		}
 
 		earlier := tool.NewEarlier(tool.Run{}, calls, wording)
-		refund := earlier.Take(t.Context(), payTool, []byte(`{"memo":"the refund"}`))
-		if fee := earlier.Take(t.Context(), payTool, []byte(`{"memo":"fee"}`)); refund.Value == nil || len(fee.Open) == 0 {
+		refund := earlier.Take(t.Context(), payTool, past(c.denied[len(c.denied)-1], 4, "").Args)
+		confirmed := slices.ContainsFunc(calls, func(p tool.Past) bool { return p.Outcome == events.CallMade && p.Value == nil })
+		if fee := earlier.Take(t.Context(), payTool, []byte(`{"memo":"fee"}`)); refund.Value == nil || len(fee.Open) == 0 || confirmed {
 			t.Errorf("%s: the refund is %s, and a fee %s", name, verdict(refund), verdict(fee))
 		}
 	}
@@ -143,7 +196,7 @@ func TestCallsInAnotherOrderGetTheirOwnResults(t *testing.T) {
 	w := &work{format: inOne, made: map[string]int{}}
 	w.crash("a b")
 
-	earlier := tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {"data"}})
+	earlier := tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {{Argument: "data"}, {Argument: "data", Number: 1}}})
 	if got := verdict(earlier.Take(t.Context(), payTool, w.call("b").Args)); got != "b" {
 		t.Errorf("the second call gets %s", got)
 	}
@@ -153,7 +206,7 @@ func TestWhatACallInOtherWordsGets(t *testing.T) {
 	w := &work{format: apart, made: map[string]int{}}
 	w.crash("a b?")
 	earlier := func() *tool.Earlier {
-		return tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {"memo", "order"}})
+		return tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {timeInMemo, {Argument: "order"}}})
 	}
 
 	if got := verdict(earlier().Take(tool.Confirmed(t.Context()), payTool, w.call("a").Args)); got != "made" {
@@ -162,7 +215,7 @@ func TestWhatACallInOtherWordsGets(t *testing.T) {
 	if got := verdict(earlier().Take(t.Context(), payTool, w.calls[1].Args)); got != "asks2" {
 		t.Errorf("the exact repeat of a call without a result is %s", got)
 	}
-	if got := verdict(tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {"memo"}}).Take(t.Context(), payTool, w.call("b").Args)); got != "asks2" {
+	if got := verdict(tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {timeInMemo}}).Take(t.Context(), payTool, w.call("b").Args)); got != "asks2" {
 		t.Errorf("its repeat in other words is %s", got)
 	}
 	if got := verdict(earlier().Take(t.Context(), tool.Tool{Name: "ship", Outside: true}, w.call("a").Args)); got != "made" {
@@ -204,7 +257,7 @@ func TestADenialConfirmsACallWithoutArguments(t *testing.T) {
 			}
 		}
 
-		if w.made["a"] != 1 || w.made["b"] != 1 || !slices.Equal(w.wording["pay"], []string{"memo"}) {
+		if w.made["a"] != 1 || w.made["b"] != 1 || !slices.Equal(w.wording["pay"], []tool.Part{timeInMemo}) {
 			t.Errorf("it has made %v, and the wording is %q", w.made, w.wording)
 		}
 	}
