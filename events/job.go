@@ -207,7 +207,8 @@ type JobExchange struct {
 	Question JobData `json:"question"`
 	Answer   JobData `json:"answer,omitzero"`
 	// By is the token or the human role whose words Answer has. Release 0.6.0 wrote none.
-	By string `json:"by,omitempty"`
+	By    string `json:"by,omitempty"`
+	Start string `json:"start,omitempty"` // the launch's Push.Start, if the job is a proposal
 }
 
 // JobLaunch is one launch of a job's command.

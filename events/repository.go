@@ -58,4 +58,5 @@ type JobCheckpoint struct {
 	Afresh    string    `json:"afresh,omitempty"`    // why the newest launch, a retry, did not go on from one
 	Continued time.Time `json:"continued,omitzero"`  // when the one was made from which the newest launch went on
 	Inherited bool      `json:"inherited,omitempty"` // a launch has got the work of an earlier job, which may be another person's
+	From      string    `json:"from,omitempty"`      // the conversation of that job, if it was another; only a schedule's runs have one
 }

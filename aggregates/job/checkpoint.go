@@ -58,16 +58,42 @@ func DecodeCheckpoint(blob []byte) (c Checkpoint) {
 // KeepsCheckpoint reports whether j has failed with saved work, which stays for the next job for as long as its record does.
 func KeepsCheckpoint(j Record) bool { return mayBeContinued(j) && !j.Checkpoint.Saved.IsZero() }
 
-// mayBeContinued reports whether j has failed, and a later job of its conversation could go on with its work.
+// mayBeContinued reports whether j has failed, and a later job of its conversation or schedule could go on with its work.
 func mayBeContinued(j Record) bool {
 	hasNext := j.Push.Ref != "" && j.Conversation != "" // an erasure takes its conversation
 	failed := j.Outcome != "" && RunOf(j).Failed && !j.Push.Pushed
 	unwanted := j.End == events.JobCancelled || j.End == events.JobSeatRemoved
 
-	// No later proposal starts from the branch of this one. And nobody tells a schedule's next run to undo what was refused.
-	alone := IsProposal(j) && (j.Push.Old != "" || j.Schedule != "")
+	return hasNext && failed && !unwanted && !isDeadEnd(j)
+}
 
-	return hasNext && failed && !unwanted && !alone
+// isDeadEnd reports whether j is a proposal whose work no later one may start from.
+func isDeadEnd(j Record) bool {
+	suspect := proposesOnSchedule(j) && j.Checkpoint.Inherited               // that work may be why it has failed, and would then fail every run
+	startUnknown := IsProposal(j) && j.Push.Old != "" && firstStart(j) == "" // older releases did not record it
+
+	return suspect || startUnknown
+}
+
+func proposesOnSchedule(j Record) bool { return IsProposal(j) && j.Schedule != "" }
+
+// firstStart returns the commit of the base branch from which a proposal had started when it first asked a question, or "".
+func firstStart(j Record) string {
+	if len(j.Exchanges) == 0 {
+		return ""
+	}
+
+	return j.Exchanges[0].Start
+}
+
+// forgetRefused is for a job whose work was refused. Nobody tells a schedule's next run to undo such work, so that does not get it.
+func forgetRefused(j Record) Record {
+	if proposesOnSchedule(j) && !j.Checkpoint.Saved.IsZero() {
+		j.Checkpoint.Saved = time.Time{}
+		j.Checkpoint.Skipped = "it could make the schedule's next run fail too"
+	}
+
+	return j
 }
 
 // sayKept tells those who read why j has failed what becomes of its work.
@@ -78,7 +104,11 @@ func sayKept(j Record) Record {
 		say("The newest work is not kept, because " + j.Checkpoint.Skipped)
 	}
 	if KeepsCheckpoint(j) {
-		say("The saved work is kept for seven days. The next run in this conversation starts from it, " +
+		next := "The next run in this conversation"
+		if proposesOnSchedule(j) {
+			next = "The schedule's next run"
+		}
+		say("The saved work is kept for seven days. " + next + " starts from it, " +
 			"unless somebody has changed the branch or rewritten its base")
 	}
 
@@ -87,13 +117,14 @@ func sayKept(j Record) Record {
 
 // Predecessor returns the job that has last worked on the branch ref of a repository for the issue of j, if it keeps a checkpoint.
 // Each proposal has a branch of its own, and anybody can name its conversation, so it follows the last one for the same customer.
+// The runs of a schedule follow only each other.
 func Predecessor(jobs []*Record, j Record, repository, ref string) (last Record, found bool) {
 	j.Push.Ref = ref
 	for _, other := range jobs {
 		sameCustomer := other.Sender == j.Sender && other.Baggage.Party == j.Baggage.Party
-		sameWork := other.Push.Ref == ref || (IsProposal(j) && IsProposal(*other) && sameCustomer)
-		sameRepository := other.Spec != nil && other.Spec.Repository != nil && other.Spec.Repository.URL == repository
-		if other.Conversation == j.Conversation && sameWork && sameRepository && other.Created.After(last.Created) {
+		sameIssue := other.Conversation == j.Conversation && other.Push.Ref == ref
+		sameProposals := IsProposal(j) && IsProposal(*other) && sameCustomer && sameSeries(*other, j)
+		if (sameIssue || sameProposals) && repositoryOf(*other) == repository && other.Created.After(last.Created) {
 			last = *other
 		}
 	}
@@ -101,15 +132,35 @@ func Predecessor(jobs []*Record, j Record, repository, ref string) (last Record,
 	return last, KeepsCheckpoint(last)
 }
 
+func repositoryOf(j Record) string {
+	if j.Spec == nil || j.Spec.Repository == nil {
+		return ""
+	}
+
+	return j.Spec.Repository.URL
+}
+
+// sameSeries reports whether two jobs have the same schedule or none, and one conversation. If a schedule names no conversation,
+// each run has its own id as that.
+func sameSeries(a, b Record) bool {
+	unnamed := a.Schedule != "" && a.Conversation == a.ID() && b.Conversation == b.ID()
+	return a.Schedule == b.Schedule && (unnamed || a.Conversation == b.Conversation)
+}
+
 // HandOver returns what the next launch of j gets of the stored checkpoint. now is where that launch would start afresh.
 func HandOver(j Record, stored Checkpoint, now events.JobPush) Checkpoint {
+	retry := j.Outcome == "" // otherwise the launch is that of the next job
+	if !retry && IsProposal(j) && stored.Push.Old != "" {
+		// The next proposal has a new branch. What j has pushed becomes part of its work, and is checked again.
+		stored.Push = events.JobPush{Start: firstStart(j)}
+	}
+
 	c := stored
 	c.Launch = j.Sandbox.Launch + 1
 	c.Number = 0
 
 	// An older one was not handed over to the last launch, so it may have what a lost launch did after its loss.
 	usable := len(stored.Work) > 0 && stored.Launch >= j.Sandbox.Launch
-	retry := j.Outcome == "" // otherwise the launch is that of the next job
 	var why string
 	switch {
 	case stored.Launch == c.Launch && !usable: // an earlier try at this launch has decided

@@ -152,6 +152,9 @@ func Finish(j Record, e Exit, now time.Time) Record {
 	}
 
 	j.Outcome, j.ExitCode, j.Result, j.Why = e.Outcome, e.Code, Text(e.Result), events.Shorten(e.Why, maxWhy)
+	if e.Code != nil && *e.Code == 0 { // so it is the work that has failed, and not the command
+		j = forgetRefused(j)
+	}
 
 	return Ready(ReleaseSandbox(sayKept(j)), now)
 }
@@ -346,8 +349,14 @@ func Expired(jobs []*Record, now time.Time) (keys []string) {
 
 	// If a later job of its conversation went first, a kept checkpoint would be handed on again. The store for files bounds those.
 	keeping := map[string]bool{}
+	lastRuns := map[string]bool{}
 	for _, j := range ended {
-		if KeepsCheckpoint(*j) {
+		switch {
+		case !KeepsCheckpoint(*j):
+		case proposesOnSchedule(*j): // it may run each minute, so only its last run stays
+			last, _ := Predecessor(ended, *j, repositoryOf(*j), j.Push.Ref)
+			lastRuns[last.Key] = true
+		default:
 			keeping[j.Conversation] = true
 		}
 	}
@@ -359,7 +368,7 @@ func Expired(jobs []*Record, now time.Time) (keys []string) {
 			crowded = wrong >= keepEnded
 			wrong++
 		}
-		crowded = crowded && !keeping[j.Conversation]
+		crowded = crowded && !keeping[j.Conversation] && !lastRuns[j.Key]
 		if (crowded || now.Sub(j.Since) > KeepEndedFor) && len(Owed(*j)) == 0 {
 			keys = append(keys, j.Key)
 		}

@@ -28,19 +28,23 @@ func LastLaunchAsked(j Record) bool {
 // AskAfterPush makes j wait for the answer to the question that is its result. Only mail past mailEnd can give it.
 func AskAfterPush(j Record, mailEnd uint64, now time.Time) Record {
 	j = ReleaseSandbox(stopWaiting(j))
-	j.Exchanges = append(slices.Clip(j.Exchanges), events.JobExchange{Launch: j.Sandbox.Launch, Question: j.Result})
+	j.Exchanges = append(slices.Clip(j.Exchanges), events.JobExchange{Launch: j.Sandbox.Launch, Question: j.Result, Start: j.Push.Start})
 	j.AnswerAfter = mailEnd
 
 	j.Asked = false
 	j.Result = events.JobData{}
 	j.ExitCode = nil
-	j.Checkpoint = events.JobCheckpoint{Inherited: j.Checkpoint.Inherited} // the branch has that work now
+	j.Checkpoint = events.JobCheckpoint{Inherited: j.Checkpoint.Inherited, From: j.Checkpoint.From} // the branch has that work now
 
 	return Wait(j, now)
 }
 
 // Proposed is Published for a proposal, whose reply is not posted on its pull request.
 func Proposed(j Record, declined string, now time.Time) Record {
+	if declined != "" {
+		j = forgetRefused(j)
+	}
+
 	j = Published(j, declined, now)
 	j.Asked = false
 

@@ -5,7 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
 // propose starts a job for some mail, and returns the work that its launch gets. The rig then calls that job the first issue's.
@@ -56,6 +58,85 @@ func TestTheNextProposalStartsFromTheFailedOne(t *testing.T) {
 				d.erase(`sender: "chat:kim"`)
 				d.Until(d.shop().erased)
 				d.expectStored(earlyWork, false)
+			})
+		})
+	}
+}
+
+// runNightly is propose for the mail of a schedule that names no conversation.
+func (d *keepingDesk) runNightly(occasion string) string {
+	d.t.Helper()
+	return d.propose(events.ScheduleMailID("nightly", occasion), "", "")
+}
+
+func TestASchedulesNextRunStartsFromTheFailedOne(t *testing.T) {
+	for name, then := range map[string]func(d *keepingDesk, failed job.Record){
+		"and pushes it": func(d *keepingDesk, _ job.Record) {
+			d.fix()
+			d.expectForge("", 1)
+		},
+		"and fails too": func(d *keepingDesk, _ job.Record) {
+			d.exit(firstIssue, sandbox.Status{ExitCode: 1})
+			d.Advance(time.Minute)
+		},
+		"and is erased with it": func(d *keepingDesk, failed job.Record) {
+			d.retryAfter(d.dropSandbox)
+			if from := d.job(firstIssue).Checkpoint.From; from != failed.Conversation { // the record's older versions do not last
+				d.t.Errorf("after a retry, the work is from %q", from)
+			}
+
+			d.erase(`conversation: "` + failed.Conversation + `"`)
+			d.Until(d.shop().erased)
+			d.expectStored(earlyWork, false)
+			d.expectRunning()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			atKeepingDesk(t, func(t *testing.T, d *keepingDesk) {
+				d.revise("poll: 5s", "poll: 5s, propose: true")
+				d.cancel()
+				d.runNightly("1")
+				d.save(1, earlyWork)
+				d.fail()
+				d.expectReply(firstIssue, "The schedule's next run starts from it")
+				failed := d.job(firstIssue)
+
+				d.runNightly("2")
+				d.expectRetry(d.current(), "main", earlyWork, "")
+				then(d, failed)
+
+				if got := d.runNightly("3"); got != "" {
+					t.Errorf("the third run got %q", got)
+				}
+			})
+		})
+	}
+}
+
+func TestTheNextProposalStartsFromOneThatHadPushed(t *testing.T) {
+	for base, want := range map[string]struct{ start, work, afresh string }{
+		"main+theirs": {"main", laterWork, ""},
+		"rewritten":   {"rewritten", "", job.AfreshStartLost},
+	} {
+		t.Run(base, func(t *testing.T) {
+			atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
+				d.revise("poll: 5s", "poll: 5s, propose: true")
+				d.cancel()
+				d.propose("t1", "chat:kim", "deps")
+				for _, commit := range []string{"half", "more"} {
+					d.exit(firstIssue, sandbox.Status{Stdout: commit, Question: "Also Go?"})
+					d.Until(func() bool { return d.job(firstIssue).State == events.JobWaiting })
+					d.mutate(`answerJob(id: %q, text: "Yes.")`, d.jobs[firstIssue])
+					d.Advance(10 * time.Second)
+				}
+
+				d.save(1, laterWork)
+				d.expectRetry(d.retryAfter(d.dropSandbox), "main+half+more", laterWork, "")
+				d.fail()
+				d.base.Store(base)
+
+				d.propose("t2", "chat:kim", "deps")
+				d.expectRetry(d.current(), want.start, want.work, want.afresh)
 			})
 		})
 	}

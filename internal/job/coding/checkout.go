@@ -156,7 +156,10 @@ func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.Sa
 	inherits := from.Key != j.Key && len(next.Work) > 0
 
 	return p.recordCheckpoint(j, func(r *events.JobCheckpoint) {
-		*r = events.JobCheckpoint{Saved: next.At, Afresh: next.Afresh, Inherited: r.Inherited || inherits}
+		*r = events.JobCheckpoint{Saved: next.At, Afresh: next.Afresh, Inherited: r.Inherited || inherits, From: r.From}
+		if inherits && from.Conversation != j.Conversation {
+			r.From = from.Conversation
+		}
 	})
 }
 

@@ -377,6 +377,9 @@ func (t *Trace) job(j events.JobRecorded) {
 		t.inherited = true
 		t.links = append(t.links, threadLink(t.Seat, j.Conversation))
 	}
+	if j.Checkpoint.From != "" {
+		t.links = append(t.links, threadLink(t.Seat, j.Checkpoint.From))
+	}
 	if j.Taking != nil {
 		t.taking(j)
 	}

@@ -80,11 +80,13 @@ func (p Plan) restore() (manifest, error) {
 	if err != nil {
 		return m, err
 	}
-	if m.Start != p.Start {
-		return m, errors.New("it began at another commit")
+
+	// A proposal that had pushed before a question began at a later commit. The clone has that while the earlier branch does.
+	g := newGit(p)
+	if _, continues := g.succeeds("merge-base", "--is-ancestor", "--end-of-options", p.Start, m.Start); !continues {
+		return m, errors.New("it began at another commit, or on a branch that is gone")
 	}
 
-	g := newGit(p)
 	g.reading(string(pack)).run("index-pack", "--stdin", "--fix-thin")
 	g.reading(strings.Join(m.commits(), "\n")+"\n").run("rev-list", "--quiet", "--stdin", "--not", "--remotes") // no parent is missing
 
