@@ -237,7 +237,7 @@ func stepOf(attempt int, s events.TurnStep) *model.TurnStep {
 	out := &model.TurnStep{
 		Attempt: attempt, Number: s.Number, Kind: string(s.Kind), At: s.At, Model: text(s.Model), Text: text(s.Text), Tool: text(s.Tool),
 		Input: model.JSON(s.Input), Output: model.JSON(s.Output), Error: text(s.Error), Outcome: text(s.Outcome), Usage: stepUsageOf(s.Usage),
-		CallID: text(s.CallID), Rule: text(s.Rule), Approved: s.Approved, Cut: s.Cut, Redacted: s.Redacted,
+		CallID: text(s.CallID), Rule: text(s.Rule), Approved: s.Approved, Replayed: steps.Replayed(s), Cut: s.Cut, Redacted: s.Redacted,
 	}
 	switch s.Kind {
 	case events.StepStarted:

@@ -131,7 +131,7 @@ var openFields = map[string]string{
 	"TurnEdge":         "cursor node",
 	"TurnMemory":       "expired mail tools calls",
 	"TurnStep": `attempt number kind at took revision model text tool input output error outcome usage resumedSteps
-		rule approved cut redacted callId`,
+		rule approved replayed cut redacted callId`,
 	"Usage": `handle from until timezone tokens inputTokens cachedTokens outputTokens usd turns unpricedTokens
 		unreported caps exhausted reflection`,
 	"UsageCaps": "tokens usd turns",

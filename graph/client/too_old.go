@@ -1,6 +1,7 @@
 package client
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -8,6 +9,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/display"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
+
+// ErrTooOld is in the error of a query that uses a name which the node's schema lacks.
+var ErrTooOld = errors.New("too old for this command")
 
 // unknownName matches what a node says of a field, argument, type, input field or enum value that its schema lacks.
 var unknownName = lazy.Regexp(`^(?:(?:Cannot query field|Unknown argument|Unknown type) "(\w+)"|(?:Field|Value) "(\w+)" (?:is not defined|does not exist)|([A-Z_0-9]+) is not a valid [A-Z]\w+$)`)
@@ -17,8 +21,8 @@ var unknownName = lazy.Regexp(`^(?:(?:Cannot query field|Unknown argument|Unknow
 func (cl *Client) tooOld(all []*APIError) error {
 	for _, e := range all {
 		if name := e.unknownName(); name != "" {
-			return fmt.Errorf("the node at %s is too old for this command (its API has no %s); upgrade it, or name a newer node with --addr",
-				cl.Addr(), display.Text(strconv.Quote(name)))
+			return fmt.Errorf("the node at %s is %w (its API has no %s); upgrade it, or name a newer node with --addr",
+				cl.Addr(), ErrTooOld, display.Text(strconv.Quote(name)))
 		}
 	}
 

@@ -1713,6 +1713,7 @@ type ComplexityRoot struct {
 		Outcome      func(childComplexity int) int
 		Output       func(childComplexity int) int
 		Redacted     func(childComplexity int) int
+		Replayed     func(childComplexity int) int
 		ResumedSteps func(childComplexity int) int
 		Revision     func(childComplexity int) int
 		Rule         func(childComplexity int) int
@@ -9631,6 +9632,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.TurnStep.Redacted(childComplexity), true
+	case "TurnStep.replayed":
+		if e.ComplexityRoot.TurnStep.Replayed == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.Replayed(childComplexity), true
 	case "TurnStep.resumedSteps":
 		if e.ComplexityRoot.TurnStep.ResumedSteps == nil {
 			break
@@ -13025,6 +13032,8 @@ type TurnStep {
   rule: String
   "The node made this call after a person had approved it."
   approved: Boolean!
+  "The call repeats one of an earlier attempt, and got that call's result. It had no effect of its own, although its outcome is made."
+  replayed: Boolean!
   "A long value was shortened."
   cut: Boolean!
   "A secret was removed."
@@ -17685,6 +17694,8 @@ func (ec *executionContext) childFields_TurnStep(ctx context.Context, field grap
 		return ec.fieldContext_TurnStep_rule(ctx, field)
 	case "approved":
 		return ec.fieldContext_TurnStep_approved(ctx, field)
+	case "replayed":
+		return ec.fieldContext_TurnStep_replayed(ctx, field)
 	case "cut":
 		return ec.fieldContext_TurnStep_cut(ctx, field)
 	case "redacted":
@@ -52957,6 +52968,29 @@ func (ec *executionContext) fieldContext_TurnStep_approved(_ context.Context, fi
 	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Boolean")
 }
 
+func (ec *executionContext) _TurnStep_replayed(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_replayed(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Replayed, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_replayed(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "Boolean")
+}
+
 func (ec *executionContext) _TurnStep_cut(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -66673,6 +66707,11 @@ func (ec *executionContext) _TurnStep(ctx context.Context, sel ast.SelectionSet,
 			}
 		case "approved":
 			out.Values[i] = ec._TurnStep_approved(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "replayed":
+			out.Values[i] = ec._TurnStep_replayed(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}

@@ -2228,6 +2228,8 @@ type TurnStep struct {
 	Rule *string `json:"rule,omitempty"`
 	// The node made this call after a person had approved it.
 	Approved bool `json:"approved"`
+	// The call repeats one of an earlier attempt, and got that call's result. It had no effect of its own, although its outcome is made.
+	Replayed bool `json:"replayed"`
 	// A long value was shortened.
 	Cut bool `json:"cut"`
 	// A secret was removed.

@@ -31,6 +31,7 @@ type jobStep struct {
 	Revision     unselected `json:"revision,omitzero"`
 	ResumedSteps unselected `json:"resumedSteps,omitzero"`
 	Approved     unselected `json:"approved,omitzero"`
+	Replayed     unselected `json:"replayed,omitzero"`
 }
 
 type jobStepsPage struct {

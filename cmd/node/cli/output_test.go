@@ -35,6 +35,15 @@ func TestTurnShowNamesTheTrace(t *testing.T) {
 	expectAnswered(t, "turn show desk m", []string{`{"data":{"turnRecord":[{"attempt":{"number":1},"traceId":"0af7"}]}}`}, 0, "\ntrace 0af7\n")
 }
 
+// A node of release 0.6.0 cannot tell a repeat, so the JSON must not say that a call was none.
+func TestTurnShowAsksAnOlderNodeWithoutReplayed(t *testing.T) {
+	answers := []string{
+		`{"errors":[{"message":"Cannot query field \"replayed\" on type \"TurnStep\".","extensions":{"code":"BAD_REQUEST"}}]}`,
+		`{"data":{"turnRecord":[{"attempt":{"number":1},"steps":[{"kind":"call"}]}]}}`,
+	}
+	expectAnswered(t, "turn show desk m -o jsonl", answers, 0, `"cut":false,"redacted":false}]`)
+}
+
 func TestUsageShowsReflectionApart(t *testing.T) {
 	for reflection, want := range map[string]string{`{"tokens":620,"usd":0.25}`: "620 tokens, $0.25\n", `{"tokens":620,"unpricedTokens":620}`: "620 tokens\n", `null`: "unknown\n"} {
 		expectAnswered(t, "usage", []string{`{"data":{"usage":[{"reflection":` + reflection + `}]}}`}, 0, want)

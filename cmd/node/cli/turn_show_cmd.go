@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/display"
 	"github.com/seat-tenure/tenure/internal/lib/exitcode"
@@ -21,7 +23,7 @@ import (
 const shownOfValue = 2000
 
 const recordFields = `attempt { ` + attemptFields + ` }
-  steps { number kind at took revision model text tool input output error outcome ` + stepUsageFields + ` resumedSteps rule approved cut redacted }
+  steps { number kind at took revision model text tool input output error outcome ` + stepUsageFields + ` resumedSteps rule approved replayed cut redacted }
   missingSteps traceId version`
 
 const turnRecordQuery = `query($handle: ID!, $id: ID!) { turnRecord(handle: $handle, eventId: $id) { ` + recordFields + ` } }`
@@ -38,6 +40,8 @@ type attemptStep struct {
 	model.TurnStep
 	Attempt unselected `json:"attempt,omitzero"`
 	CallID  unselected `json:"callId,omitzero"`
+
+	Replayed *bool `json:"replayed,omitempty"` // nil if the node is too old to tell
 }
 
 func (c *cli) turnShowCommand() *cobra.Command {
@@ -63,7 +67,12 @@ that goes on after a job or a question is a turn of its own; "tenure turn ls" li
 }
 
 func (c *cli) showTurn(cmd *cobra.Command, handle, id string, full bool) error {
-	got, err := askNode[struct{ TurnRecord []attemptRecord }](c, cmd, turnRecordQuery, map[string]any{"handle": handle, "id": id})
+	type answer struct{ TurnRecord []attemptRecord }
+	variables := map[string]any{"handle": handle, "id": id}
+	got, err := askNode[answer](c, cmd, turnRecordQuery, variables)
+	if errors.Is(err, client.ErrTooOld) { // release 0.6.0 has this command, but not that field
+		got, err = askNode[answer](c, cmd, strings.Replace(turnRecordQuery, " replayed", "", 1), variables)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -109,7 +118,11 @@ func (p *recordPage) attempt(r attemptRecord) {
 	}
 
 	for _, s := range r.Steps {
-		fmt.Fprintf(p, "%4d  %s\n", s.Number, strings.Join(headline(&s.TurnStep), "  "))
+		words := headline(&s.TurnStep)
+		if s.Replayed != nil && *s.Replayed {
+			words = append(words, "answered from the record")
+		}
+		fmt.Fprintf(p, "%4d  %s\n", s.Number, strings.Join(words, "  "))
 		if p.passages(&s.TurnStep) {
 			continue
 		}

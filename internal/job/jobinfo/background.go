@@ -139,11 +139,20 @@ func lookupsIn(turns [][]steps.Attempt, readsSeat bool) []job.Lookup {
 				if !readsSeat && (s.Kind != events.StepCall || s.Tool != "ask" && !strings.Contains(s.Tool, "__")) {
 					l = job.Lookup{Tool: s.Tool, Failed: l.Failed, Withheld: true}
 				}
-				all = append(slices.DeleteFunc(all, func(o job.Lookup) bool { return o == l }), l)
+				all = withLookup(all, l, steps.Replayed(s))
 			}
 		}
 	}
 	return all
+}
+
+// withLookup adds a call in place of an equal one. It leaves out the repeat of a listed call, whose result differs by a note.
+func withLookup(all []job.Lookup, l job.Lookup, repeat bool) []job.Lookup {
+	first := func(o job.Lookup) bool { return o.Tool == l.Tool && o.Arguments == l.Arguments && !o.Failed }
+	if repeat && slices.ContainsFunc(all, first) {
+		return all
+	}
+	return append(slices.DeleteFunc(all, func(o job.Lookup) bool { return o == l }), l)
 }
 
 // resultText returns a string as text, and likewise the result of a tool server that has only text. Other values stay JSON.

@@ -173,6 +173,21 @@ func TestBackgroundShowsOnlyWhatTheReaderMaySee(t *testing.T) {
 	}
 }
 
+func TestBackgroundListsARepeatedCallOnce(t *testing.T) {
+	paid := events.TurnStep{Kind: events.StepCall, Tool: "shop__refund", Input: []byte(`{}`), Outcome: "made", Output: []byte(`"paid"`)}
+	repeat := paid
+	repeat.Output, repeat.Replayed = []byte(`"paid, with a note"`), true
+
+	r := readerOf(jobs{}, ledger{turns: []projections.Completion{{EventID: "m"}}})
+	r.Who = identity.OfPerson("ada", identity.Read)
+	for name, turn := range map[string]recorded{"both steps": {paid, repeat}, "the first is lost": {repeat}} {
+		r.Records = append(turn, events.TurnStep{Kind: events.StepMail, Input: []byte(`{"data":{"text":"a refund, please"}}`)})
+		if b, err := r.Background(t.Context(), approvalOf("new")); err != nil || len(b.Lookups) != 1 {
+			t.Errorf("%s: got %+v, %v", name, b.Lookups, err)
+		}
+	}
+}
+
 // edited returns the approval "old" after an edit.
 func edited(edit func(*job.Record)) job.Record {
 	j := approvalOf("old")

@@ -14,7 +14,8 @@ import (
 // replayNote begins a part of a server's result that tool.Earlier has taken from an earlier attempt. The steps of releases up to 0.6.0 have no other mark of that.
 const replayNote = "An earlier attempt at this work made this call at "
 
-func replayed(s events.TurnStep) bool {
+// Replayed reports whether a step is a call that only got the result of an earlier one.
+func Replayed(s events.TurnStep) bool {
 	if s.Outcome != string(events.CallMade) {
 		return false
 	}
@@ -35,7 +36,7 @@ func replayed(s events.TurnStep) bool {
 // Unless it finds the earlier step, this one has to stand for the call.
 func (r Reader) asListed(ctx context.Context, q CallQuery, c Call) Call {
 	q.Outcomes = nil
-	if !q.wants(c) || !replayed(c.Step) { // which spares the read
+	if !q.wants(c) || !Replayed(c.Step) { // which spares the read
 		return c
 	}
 
@@ -49,7 +50,7 @@ func (r Reader) asListed(ctx context.Context, q CallQuery, c Call) Call {
 // In a turn that a job has resumed, the earlier one is in the turn that suspended.
 func AsShown(attempts []Attempt, c Call) events.TurnStep {
 	resumed := slices.ContainsFunc(c.EventIDs, func(id string) bool { return strings.HasSuffix(id, job.FinishedID("")) })
-	if replayed(c.Step) && (resumed || recordedBefore(attempts, c)) {
+	if Replayed(c.Step) && (resumed || recordedBefore(attempts, c)) {
 		c.Step.Outcome = string(events.CallRefused)
 		c.Step.Error = "an earlier attempt made this call, and the agent got its result"
 	}

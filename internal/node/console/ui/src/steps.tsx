@@ -15,7 +15,7 @@ const record = gql`query($handle: ID!, $eventId: ID!) {
   turnRecord(handle: $handle, eventId: $eventId) {
     missingSteps version
     attempt { run number node epoch began outcome ${usage} }
-    steps { number kind at took revision model text tool input output error outcome resumedSteps rule approved cut redacted ${usage} }
+    steps { number kind at took revision model text tool input output error outcome resumedSteps rule approved replayed cut redacted ${usage} }
   }
 }`
 
@@ -104,7 +104,7 @@ function Step({ step, began, length }: { step: TurnStep; began: number; length: 
     <li>
       <details onToggle={(e) => setOpen(e.currentTarget.open)}>
         <summary class="step-row">
-          <span class="ellipsis">{step.tool ? <code>{step.tool}</code> : titles[step.kind] ?? step.kind}{trouble && <span class="bad"> {trouble}</span>}</span>
+          <span class="ellipsis">{step.tool ? <code>{step.tool}</code> : titles[step.kind] ?? step.kind}{trouble && <span class="bad"> {trouble}</span>}{step.replayed && <span class="soft"> answered from the record</span>}</span>
           <span class="span"><i class={trouble ? 'bad' : step.tool ? 'tool' : timed ? 'model' : 'instant'} style={{ left: `${100 * from / length}%`, width: `${100 * (to - from) / length}%` }} /></span>
           <span class="soft">{timed && duration(to - from)}</span>
           <span class="soft">{step.kind !== 'ended' && costOf(step.usage)}</span>
