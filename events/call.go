@@ -74,7 +74,12 @@ type CallReturned struct {
 	Value   []byte      `json:"value,omitempty"` // JSON; left out if it is too long
 	Why     string      `json:"why,omitempty"`   // it failed, or was refused
 	Ended   time.Time   `json:"ended"`
+	// Replayed is set if the call was made under the ids of one that had been made, and so had no effect of its own.
+	Replayed bool `json:"replayed,omitempty"`
 }
+
+// WhyReplayed is what lists of calls say of a repeat that had no effect of its own. They list it as refused.
+const WhyReplayed = "an earlier attempt made this call, and the agent got its result"
 
 func (e CallReturned) validate() error {
 	err := e.OutsideCall.validate(e.RowBody)
@@ -93,4 +98,6 @@ type CallDone struct {
 	Epoch   uint64      `json:"epoch"`        // of the tenure that made it
 	Begun   uint64      `json:"position"`     // of its CallBegun, which is dropped with the work
 	To      string      `json:"to,omitempty"` // the recipient of a send or an ask
+
+	Replayed bool `json:"replayed,omitempty"` // as in CallReturned
 }

@@ -264,7 +264,8 @@ func (g *gathering) remembered(ctx context.Context, t explain.TurnFacts) (calls 
 		for _, row := range answer.Rows {
 			if e, ok := row.Event.(events.EpisodeRecorded); ok {
 				for _, call := range e.Calls {
-					calls = append(calls, explain.RememberedCall{CallDone: call})
+					shown := knowledge.SeenCall{CallDone: call}.AsShown()
+					calls = append(calls, explain.RememberedCall{CallDone: shown.CallDone, Why: shown.Why})
 				}
 				return calls, false
 			}

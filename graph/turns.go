@@ -152,7 +152,7 @@ func (q queryResolver) turnMemory(ctx context.Context, c projections.Completion)
 		if e, ok := row.Event.(events.EpisodeRecorded); ok {
 			out.Expired, out.Mail, out.Tools = false, &e.Asked, listed(e.Tools)
 			for _, call := range e.Calls {
-				out.Calls = append(out.Calls, callOf(knowledge.SeenCall{CallDone: call, EventIDs: e.EventIDs}))
+				out.Calls = append(out.Calls, callOf(knowledge.SeenCall{CallDone: call, EventIDs: e.EventIDs}.AsShown()))
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -132,11 +133,28 @@ func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, args json
 // replay answers a call with an earlier one's result.
 func (c *fencedCalls) replay(ctx context.Context, m tool.Match) json.RawMessage {
 	c.denied.CompareAndSwap(false, m.Confirmed) // if the agent needs the result, no retry brings it
-	if replayed, ok := ctx.Value(replayedKey{}).(*bool); ok {
-		*replayed = !m.Unlisted
+	if !m.Unlisted {
+		markReplayed(ctx)
 	}
 
 	return m.Value
+}
+
+// markReplayed notes for a call's step that an earlier call had the effect.
+func markReplayed(ctx context.Context) {
+	if replayed, ok := ctx.Value(replayedKey{}).(*bool); ok {
+		*replayed = true
+	}
+}
+
+// madeBefore reports whether a call of a Once tool has returned what an earlier attempt's equal call did. It then had no
+// second effect. A send that is meant twice returns another id.
+func (c *fencedCalls) madeBefore(t tool.Tool, ended events.CallReturned) bool {
+	isFirst := func(p tool.Past) bool {
+		return p.Same == ended.Same && p.Outcome == events.CallMade && bytes.Equal(p.Value, ended.Value)
+	}
+
+	return t.Once && len(ended.Value) > 0 && slices.ContainsFunc(slices.Concat(c.turn.Open, c.turn.Before), isFirst)
 }
 
 // recordAndDo attests a call, records it in the seat's memory, and makes it.
@@ -188,6 +206,10 @@ func (c *fencedCalls) doRecorded(ctx context.Context, t tool.Tool, call events.O
 	ended := events.CallReturned{OutsideCall: call, Outcome: outcome}
 	if err == nil && len(value) <= maxRecorded && events.ValidData(value) == nil && c.kept.Add(int64(len(value))) <= maxRecordsFor {
 		ended.Value = value
+	}
+	ended.Replayed = c.madeBefore(t, ended)
+	if ended.Replayed {
+		markReplayed(ctx)
 	}
 	c.end(ctx, ended, err)
 	return value, err

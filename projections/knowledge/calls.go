@@ -131,6 +131,7 @@ func (c Called) Done() events.CallDone {
 	d := events.CallDone{Tool: c.Tool, Outcome: c.Outcome, Began: c.Began, Epoch: c.Row.Epoch, Begun: c.begun(), To: c.Recipient()}
 	if e, is := c.Row.Event.(events.CallReturned); is {
 		d.Ended = e.Ended
+		d.Replayed = e.Replayed
 	}
 	return d
 }

@@ -24,6 +24,15 @@ type SeenCall struct {
 	Node     string          `json:"node,omitempty"` // set if what the call changed stays on that node
 }
 
+// AsShown turns a repeat that had no effect into a refusal, so that one send does not read as two.
+func (c SeenCall) AsShown() SeenCall {
+	if c.Replayed {
+		c.Outcome = events.CallRefused
+		c.Why = events.WhyReplayed
+	}
+	return c
+}
+
 // Outside lists the calls that reached outside, the newest first: those of open work, and those that the
 // episodes of finished work have. running are the rows of calls that a turn waits for.
 func (s *Seat) Outside(running map[events.RowID]bool) []SeenCall {
@@ -32,7 +41,7 @@ func (s *Seat) Outside(running map[events.RowID]bool) []SeenCall {
 		for _, r := range rows {
 			e, _ := r.Event.(events.EpisodeRecorded)
 			for _, c := range e.Calls {
-				all[c.Begun] = SeenCall{CallDone: c, EventIDs: e.EventIDs, Thread: threadOf(e.Conversation), Scope: e.Origin.Scope}
+				all[c.Begun] = SeenCall{CallDone: c, EventIDs: e.EventIDs, Thread: threadOf(e.Conversation), Scope: e.Origin.Scope}.AsShown()
 			}
 		}
 	}
@@ -43,7 +52,7 @@ func (s *Seat) Outside(running map[events.RowID]bool) []SeenCall {
 		if c.Outcome == events.CallUnknown && running[c.ID()] {
 			call.Outcome = CallRunning
 		}
-		all[call.Begun] = call
+		all[call.Begun] = call.AsShown()
 	}
 	return slices.SortedFunc(maps.Values(all), func(a, b SeenCall) int { return cmp.Compare(b.Begun, a.Begun) })
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
+	"github.com/seat-tenure/tenure/internal/agent/runner/service/servicetest"
 	"github.com/seat-tenure/tenure/internal/agent/tool/mcpclient/mcptest"
 	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
@@ -68,7 +69,8 @@ type rental struct {
 	doc     string
 	secrets string
 	mail    *emailtest.Provider
-	read    int // of the messages that were sent
+	service servicetest.Server // for a role that a test gives a service
+	read    int                // of the messages that were sent
 
 	statuses            sync.Map // with which services answer, by the first element of their path
 	imapDown, diskIsBad atomic.Bool
@@ -160,6 +162,7 @@ func (r *rental) start(id string) {
 		g.SeatsDir = r.t.TempDir()
 		g.StoreStopped = r.diskIsBad.Load
 		g.EmailDial = r.dialMail
+		g.ServiceDial = r.service.Dial
 		g.Config.Backup.Store = r.backupStore
 	})
 

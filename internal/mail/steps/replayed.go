@@ -47,12 +47,14 @@ func (r Reader) asListed(ctx context.Context, q CallQuery, c Call) Call {
 }
 
 // AsShown returns the step of a call, or a refusal in its place if it only got the result of an earlier one among the attempts.
-// In a turn that a job has resumed, the earlier one is in the turn that suspended.
+// In a turn that a job has resumed, the earlier one is in the turn that suspended. The repeat of one of our own tools, such as
+// send, needs no earlier step: the seat's memory has the first call, and lists the repeat as refused too.
 func AsShown(attempts []Attempt, c Call) events.TurnStep {
 	resumed := slices.ContainsFunc(c.EventIDs, func(id string) bool { return strings.HasSuffix(id, job.FinishedID("")) })
-	if Replayed(c.Step) && (resumed || recordedBefore(attempts, c)) {
+	own := c.Step.Replayed && !strings.Contains(c.Step.Tool, "__")
+	if Replayed(c.Step) && (own || resumed || recordedBefore(attempts, c)) {
 		c.Step.Outcome = string(events.CallRefused)
-		c.Step.Error = "an earlier attempt made this call, and the agent got its result"
+		c.Step.Error = events.WhyReplayed
 	}
 
 	return c.Step
