@@ -107,7 +107,10 @@ func (r *Router) awaited(m events.Mail) bool { return r.Received(m.ID) || r.Rece
 func waiterOf(m events.Mail) string { return cmp.Or(m.Conversation, m.Baggage.ReplyTo) }
 
 func (r *Router) delayNotice(seat string, m events.Mail, chain string, fence func() error) Post {
-	return Post{Seat: seat, Kind: KindDelayed, ID: m.ID, To: m.Baggage.ReplyTo, Conversation: m.Conversation, Fence: fence, erased: r.erased(chain)}
+	return Post{
+		Seat: seat, Kind: KindDelayed, ID: m.ID, To: m.Baggage.ReplyTo, Conversation: m.Conversation, OwedSince: m.Time,
+		Fence: fence, erased: r.erased(chain),
+	}
 }
 
 // stalls has the conversations that wait long while their seats serve others.

@@ -32,6 +32,8 @@ const (
 type Outbox struct {
 	// Health is told how attempts went. It is set before the first post, or not at all.
 	Health health.Reporter
+	// LostUntil is that of the restore which the fleet comes from, if any. It is set before the first post too.
+	LostUntil time.Time
 
 	journal Journal
 	log     *slog.Logger

@@ -49,6 +49,9 @@ type Post struct {
 	Conversation string               // of the work
 	Completion   events.TurnCompleted // of the work, for a reply or an apology
 	Since        time.Time            // when posting began on any node; set by the outbox
+	// OwedSince is a time before which no node can have sent the post. If it precedes Outbox.LostUntil, the post is looked
+	// for first. It is zero for a post whose sender looks for it anyway.
+	OwedSince time.Time
 
 	// Fence fails once this node may not act for the seat. If it is nil, any node may post.
 	Fence func() error

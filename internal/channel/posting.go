@@ -44,6 +44,7 @@ type progress struct {
 	unknown      int       // attempts of this node whose outcome it does not know
 	unsearchable time.Time // when searches began to find the thread Unsearchable, or zero
 	risked       int       // attempts that this node took for absent without proof
+	doubted      bool      // a fleet that was lost may have sent the post, and no search has ruled that out
 	ended        bool      // the outcome is known, and is message or why
 	message, why string
 }
@@ -67,6 +68,8 @@ func (p progress) next(resend Resend, now time.Time) action {
 		return actExpire
 	case resend == MayDuplicate && p.unknown >= maxUnknown:
 		return actGiveUp
+	case p.doubted && p.attempts == 0:
+		return actSearch
 	case p.absent >= p.attempts || resend == SameID:
 		return actPost
 	case p.settled < p.attempts:
@@ -106,9 +109,15 @@ type posting struct {
 	lastErr error
 }
 
+// predatesRestore reports whether a fleet that was lost may have sent the post, without an attempt in its backup.
+func (p *posting) predatesRestore() bool {
+	return !p.OwedSince.IsZero() && p.OwedSince.Before(p.outbox.LostUntil)
+}
+
 // run reports whether the post has arrived.
 func (p *posting) run(ctx context.Context) bool {
 	p.since = time.Now().UTC()
+	p.doubted = p.traits.Resend == LookUp && p.predatesRestore()
 	// A known outcome is recorded even if the seat has moved, which spares its next holder the search.
 	for pauses := retry.Backoff(firstBackoff, maxBackoff); ctx.Err() == nil && (p.ended || p.fence() == nil); {
 		switch done, err := p.advance(ctx); {
@@ -173,6 +182,13 @@ func (p *posting) advance(ctx context.Context) (done bool, _ error) {
 }
 
 func (p *posting) record(ctx context.Context) error {
+	if p.why == "" && p.attempts == 0 { // the attempt was lost in a restore, and the audit wants one before each message
+		if err := p.outbox.journal.RecordReplyStep(ctx, events.ReplyAttempted{ReplyBody: p.step(1), Since: p.since}); err != nil {
+			return err
+		}
+		p.attempts = 1
+	}
+
 	end := events.ReplyPosted{ReplyBody: p.step(p.attempts + 1), Message: p.message, Why: events.Shorten(p.why, maxWhy)}
 	end.More = p.why == "" && p.Part+1 < len(p.task.parts)
 	end.Last = !end.More
@@ -199,8 +215,14 @@ func (p *posting) search(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 
-	p.message, err = p.channel.Find(ctx, p.Post)
-	if p.searched(err, time.Now()) {
+	sought := p.Post
+	if p.predatesRestore() {
+		sought.Since = p.OwedSince
+	}
+	p.message, err = p.channel.Find(ctx, sought)
+
+	refused := p.attempts == 0 && failureOf(err).permanent // to risk a copy is better than to give up what may never have been sent
+	if refused || p.searched(err, time.Now()) {
 		p.outbox.log.Warn("chat_reply_may_double", "seat", p.Seat, "event", p.ID, "err", err)
 	} else if err != nil {
 		p.report(ctx, err)
@@ -208,6 +230,7 @@ func (p *posting) search(ctx context.Context) (err error) {
 	}
 	if p.ended = p.message != ""; !p.ended {
 		p.absent = p.attempts
+		p.doubted = false
 	}
 	return nil
 }

@@ -117,6 +117,7 @@ func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time,
 	p.By = d.Person
 	p.clear = d.Clear
 	p.written = d.Written
+	p.OwedSince = d.OwedSince
 
 	if p.HasWords() {
 		text, readable := outcome.Text(d.Completion.Reply)

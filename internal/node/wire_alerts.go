@@ -29,7 +29,7 @@ func (n *Node) wireAlerts(sender *notify.Sender, meter *meter.Meter, allowances 
 		Observe: sources.Observe, People: func() []string { return n.company().Alerts }, CanSend: sender.Check, Log: n.Log,
 		State: fleetstate.Cell[alert.State]{Broker: n.Store, Name: "alerts", Gate: n.gate.Pass},
 		Send: func(ctx context.Context, person string, m alert.Digest) bool {
-			again, _ := sender.Send(ctx, notify.Message{ID: m.ID, Person: person, Subject: m.Subject, Text: m.Text}) // the outbox logs a failure
+			again, _ := sender.Send(ctx, notify.Message{ID: m.ID, Person: person, Subject: m.Subject, Text: m.Text, At: m.At}) // the outbox logs a failure
 			return again.IsZero()
 		},
 	}

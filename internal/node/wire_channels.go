@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
@@ -25,6 +26,7 @@ func (n *Node) wireChannels(monitor *posture.Monitor, report health.Reporter) (*
 		},
 	}
 	router.Outbox.Health = report
+	router.Outbox.LostUntil = broker.RestorationOf(n.Store).LostUntil
 	tellOfDelays := func(ctx context.Context) error { return router.TellOfDelays(ctx, n.inboxes) }
 	return router, module{loops: []task{router.Outbox.Run, tellOfDelays}, worker: workerHooks{channels: router}, channelErrors: router.Outbox.Delayed}
 }

@@ -25,6 +25,8 @@ type Delivery struct {
 	Notice     bool   // the work waits for a person, and has no reply yet
 	Escalated  bool   // it does so because a person is to answer the customer herself
 	Person     string // who wrote the reply; "" for the agent
+	// OwedSince is a time before which no node can have sent the post. A restored fleet looks for the older posts first.
+	OwedSince time.Time
 
 	// Clear, if not nil, orders the post with the others of its conversation: it may be sent only while the error is nil. The
 	// post's time limit counts from since at the earliest. Clear does not block.

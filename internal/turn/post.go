@@ -66,6 +66,12 @@ func (b *mailbox) address(d Delivery, mail events.Mail) Delivery {
 	d.For = mail.Baggage.ReplyFor
 	d.Conversation = mail.Conversation
 	d.Chain = mail.Baggage.Chain
+
+	d.OwedSince = mail.Time
+	if detail := d.Completion.Detail; detail != nil && !detail.Began.IsZero() { // a turn after a restore has new words, however old its mail is
+		d.OwedSince = detail.Began
+	}
+
 	return d
 }
 

@@ -20,7 +20,7 @@ func (s *Service) TellApprover(ctx context.Context, a alarm.Alarm) (ended bool) 
 		return true
 	}
 
-	m := Message{ID: "failed-" + a.ID(), Person: a.Call.Approver, Subject: "An approved call has failed"}
+	m := Message{ID: "failed-" + a.ID(), Person: a.Call.Approver, Subject: "An approved call has failed", At: a.Since}
 	if len(c.ChannelsOf(m.Person)) == 0 { // it was approved with a token that names no person
 		m.Person = a.Call.Asked
 	}

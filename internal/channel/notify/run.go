@@ -182,6 +182,7 @@ func (x *courier) send(ctx context.Context, c company.Company, n events.Notice, 
 	}
 	draft, address := p.draft, addressesOf(c, x.person)[n.Via]
 	post.Text, post.Card = draft.text, draft.card
+	post.OwedSince = n.At
 	post.Current = func(ctx context.Context) error { return x.current(ctx, draft) }
 	post.Fence = func() error {
 		if now := x.Company(); !x.Sends(n.From) || now.NoticesFrom != n.From || addressesOf(now, x.person)[n.Via] != address {

@@ -43,6 +43,7 @@ type Message struct {
 	Person  string // the handle of a human role
 	Subject string
 	Text    string
+	At      time.Time // when it became due
 }
 
 // Send sees to it that m is being posted through each of the person's channels, and returns when to ask again. Once all
@@ -58,6 +59,7 @@ func (s *Sender) Send(ctx context.Context, m Message) (again time.Time, failed e
 	for _, via := range channels {
 		ch, p := s.post(c, m.Person, via, m.ID)
 		p.Card, p.Text = &card, subject+"\n\n"+lines(m.Text)
+		p.OwedSince = m.At
 		next, err := s.Outbox.Deliver(ctx, ch, p)
 		if failed = errors.Join(failed, err); next.After(again) {
 			again = next

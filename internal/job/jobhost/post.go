@@ -28,6 +28,10 @@ func (d *Deps) post(ctx context.Context, t commands.Tenure, j job.Record, e job.
 
 	delivery := turn.Delivery{Tenure: t, ReplyTo: j.Baggage.ReplyTo, For: j.Baggage.ReplyFor, Conversation: j.Conversation, Chain: j.Baggage.Chain, Notice: e.Notice()}
 	delivery.Escalated = e.Notice() && j.Taking != nil
+	delivery.OwedSince = j.Since
+	if e.ID != job.FinishedID(j.ID()) { // a fixed text, and a restore may have changed Since
+		delivery.OwedSince = j.Created
+	}
 	if delivery.Completion, err = d.result(ctx, t, j, e.ID); err != nil {
 		return err
 	}
@@ -49,6 +53,7 @@ func (d *Deps) postReply(ctx context.Context, t commands.Tenure, j job.Record, r
 	delivery := turn.Delivery{Tenure: t, ReplyTo: b.ReplyTo, For: b.ReplyFor, Conversation: m.Conversation, Chain: b.Chain, Person: reply.By}
 	delivery.Completion = completion(t, []string{m.ID}, 1)
 	delivery.Completion.Reply = m.Data
+	delivery.OwedSince = reply.At
 	if identity.Unnamed(reply.By) { // it would mean nothing to a customer
 		delivery.Person = cmp.Or(d.Company().Name, reply.By)
 	}
