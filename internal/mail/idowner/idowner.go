@@ -6,6 +6,7 @@ package idowner
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -73,11 +74,11 @@ func (r Records) Against(ctx context.Context, o mailid.Owner, actor string, c pr
 		return mailid.Own, nil
 	}
 
-	e, ok := r.Completed(ctx, c) // the view does not keep the sender of each mail
+	e, err := r.Completed(ctx, c) // the view does not keep the sender of each mail
 	switch {
-	case !ok && plainlyOwn && c.DataDigest == "":
+	case errors.Is(err, events.ErrNotFound) && plainlyOwn && c.DataDigest == "":
 		return mailid.Unproven, nil
-	case !ok:
+	case err != nil:
 		return mailid.Unknown, ErrOwnerUnread
 	case c.Erased:
 		e = erasure.Bare(e)
@@ -125,25 +126,36 @@ func (r Records) ParkedOwner(ctx context.Context, handle, id string, before uint
 	return mailid.Owner{}, false, nil
 }
 
-// Completed reads c from WORK.
-func (r Records) Completed(ctx context.Context, c projections.Completion) (events.TurnCompleted, bool) {
-	e, ok := r.at(ctx, events.StreamWork, c.Position).(events.TurnCompleted)
-	return e, ok && e.Handle == c.Handle && e.EventID == c.EventID
+// Completed reads c from WORK. It fails with events.ErrNotFound if the record is gone.
+func (r Records) Completed(ctx context.Context, c projections.Completion) (events.TurnCompleted, error) {
+	event, err := r.at(ctx, events.StreamWork, c.Position)
+	if err != nil {
+		return events.TurnCompleted{}, err
+	}
+
+	e, _ := event.(events.TurnCompleted)
+	if e.Handle != c.Handle || e.EventID != c.EventID {
+		return events.TurnCompleted{}, events.ErrNotFound
+	}
+
+	return e, nil
 }
 
 // Parked reads p from DEAD.
 func (r Records) Parked(ctx context.Context, p projections.Parked) (events.MailParked, bool) {
-	e, ok := r.at(ctx, events.StreamDead, p.Position).(events.MailParked)
+	event, _ := r.at(ctx, events.StreamDead, p.Position)
+	e, ok := event.(events.MailParked)
+
 	return e, ok
 }
 
-// at returns the event at a position, or nil if it cannot be read.
-func (r Records) at(ctx context.Context, st events.Stream, position uint64) events.Event {
+// at returns the event at a position, or nil if there is none.
+func (r Records) at(ctx context.Context, st events.Stream, position uint64) (events.Event, error) {
 	msgs, err := r.Events.GetEach(ctx, st, []uint64{position})
 	if err != nil || len(msgs) != 1 {
-		return nil
+		return nil, err
 	}
 	record, _ := events.Decode(r.Subjects, msgs[0]) // the view has decoded it before
 
-	return record.Event
+	return record.Event, nil
 }

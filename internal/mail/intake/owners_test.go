@@ -17,6 +17,8 @@ import (
 
 // idPlaces says which sender's mail with the id 7 is in each place. It is "" for none, and unreadable for a failure.
 type idPlaces struct {
+	workDown bool // no record can be read
+
 	keptMail
 	subjects events.Subjects
 
@@ -53,8 +55,11 @@ func (p *idPlaces) Completed(context.Context, string, string) (events.TurnComple
 
 // GetEach reads only parked mail, so the owner of a completion is known only if the view names it.
 func (p *idPlaces) GetEach(_ context.Context, st events.Stream, _ []uint64) ([]events.Message, error) {
-	if st != events.StreamDead || p.parked == unreadable {
+	if p.parked == unreadable || p.workDown {
 		return nil, events.ErrUnavailable
+	}
+	if st != events.StreamDead {
+		return nil, nil
 	}
 
 	mail, err := events.EncodeMail(p.subjects, mailFrom(p.parked, "7"), "once")
@@ -121,6 +126,7 @@ func TestWhatBenMayDoWithAnID(t *testing.T) {
 		"hers waits":                         {idPlaces{waiting: ann}, inUse, inUse, false},
 		"his is completed":                   {idPlaces{completed: ben, waiting: ann}, nil, nil, true},
 		"the completion's owner is unread":   {idPlaces{completed: unreadable, waiting: ann}, nil, events.ErrUnavailable, false},
+		"his completion cannot be read":      {idPlaces{completed: ben, workDown: true}, nil, events.ErrUnavailable, false},
 		"hers is parked":                     {idPlaces{parked: ann, waiting: ben}, inUse, inUse, false},
 		"his is parked":                      {idPlaces{parked: ben, waiting: ann}, nil, nil, true},
 		"the parked mail is unread":          {idPlaces{parked: unreadable, waiting: ben}, nil, events.ErrUnavailable, false},

@@ -12,7 +12,7 @@ func (in *Intake) WithReply(ctx context.Context, c projections.Completion) proje
 	if c.ReplyBytes <= projections.MaxReply || len(c.Reply) > 0 {
 		return c
 	}
-	if e, ok := in.records().Completed(ctx, c); ok {
+	if e, err := in.records().Completed(ctx, c); err == nil {
 		c.Reply = e.Reply
 	}
 	return c
