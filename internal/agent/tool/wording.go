@@ -2,12 +2,8 @@ package tool
 
 import (
 	"cmp"
-	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
-	"unicode"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -16,60 +12,23 @@ import (
 // call. The program runs again after each decision, so without that it would never get past a timestamp.
 type Wording map[string][]Part
 
-// A Part is one number in an argument, or the argument's text around its numbers. So the time in "order 42 at 12:05" can
-// be wording while the order is not.
-type Part struct {
-	Argument string `json:"argument"`
-	Number   int    `json:"number,omitempty"` // its place among the argument's numbers, from 1
-}
-
 // whyConfirmed is what Deny notes on a call. Jobs keep this text, so its words must stay.
 const whyConfirmed = "A person has confirmed that this call was made."
 
-// maxNumbers bounds the parts of an argument. Further numbers belong to its text.
-const maxNumbers = 32
-
-// word keeps a time, a date, an amount or a UUID in one piece. A word that has a digit counts as a number.
-var word = regexp.MustCompile(`[\pL\pN]+(?:[-:.][\pL\pN]+)*`)
-
-// partsOf has no parts for arguments that were not kept.
-func partsOf(args json.RawMessage) map[Part]string {
-	var byName map[string]json.RawMessage
-	_ = json.Unmarshal(args, &byName)
-
-	parts := map[Part]string{}
-	for name, value := range byName {
-		number := Part{Argument: name}
-		parts[Part{Argument: name}] = word.ReplaceAllStringFunc(canonical(value), func(w string) string {
-			if number.Number == maxNumbers || !strings.ContainsFunc(w, unicode.IsDigit) {
-				return w
-			}
-			number.Number++
-			parts[number] = w
-
-			return "0"
-		})
-	}
-
-	return parts
-}
-
-// differences returns the parts in which call differs from p.
-func differences(p, call Past) (parts []Part) {
-	was, is := partsOf(p.Args), partsOf(call.Args)
-	for part, text := range was {
-		if text != is[part] {
-			parts = append(parts, part)
-		}
-		delete(is, part)
-	}
-
-	return slices.AppendSeq(parts, maps.Keys(is))
-}
-
 // beyond returns the differences that are not wording.
 func (w Wording) beyond(p, call Past) []Part {
-	return slices.DeleteFunc(differences(p, call), func(part Part) bool { return slices.Contains(w[p.Tool], part) })
+	return slices.DeleteFunc(differences(p, call), func(part Part) bool {
+		if w.isFree(p.Tool, part.Argument) {
+			return slices.ContainsFunc(w[p.Tool], part.samePlace)
+		}
+
+		return slices.Contains(w[p.Tool], part)
+	})
+}
+
+// isFree reports whether the program writes the text of an argument anew for each call.
+func (w Wording) isFree(name, argument string) bool {
+	return slices.Contains(w[name], Part{Argument: argument})
 }
 
 // covers reports whether call is p in other words.
@@ -80,7 +39,7 @@ func (w Wording) covers(p, call Past) bool {
 // Nearest returns the open call from which call differs in the fewest arguments, or the zero Past.
 //
 // Among equals it is one with a result. To take a call for made that was not would leave a result over, which another call
-// could get without being made. So shared words only choose among results, and a call without one must be plainly nearer.
+// could get without being made. So a call without a result must be plainly nearer than each call that has one.
 func (w Wording) Nearest(open []Past, call Past) Past {
 	// A call whose arguments are gone is far from every call, so it would never be chosen before a result that is taken.
 	someUnseen := slices.ContainsFunc(open, func(p Past) bool { return p.Args == nil })
@@ -124,7 +83,7 @@ func (w Wording) distance(p, call Past) distance {
 
 	arguments := map[string]bool{}
 	for _, part := range d.beyond {
-		if !slices.Contains(w[p.Tool], Part{Argument: part.Argument}) { // in a text that is written anew, no number has a place
+		if !w.isFree(p.Tool, part.Argument) { // there a number may have moved
 			arguments[part.Argument] = true
 		}
 	}
@@ -140,21 +99,13 @@ func (w Wording) distance(p, call Past) distance {
 	return d
 }
 
-func wordsOf(p Past) map[string]bool {
-	set := map[string]bool{}
-	for _, text := range word.FindAllString(canonical(p.Args), -1) {
-		set[text] = true
-	}
-
-	return set
-}
-
-// plainlyNearer reports whether all three calls fill in one template, d differs in numbers alone, and e in the same ones and in more.
+// plainlyNearer reports whether d differs in numbers alone, and e in the same ones and in more. That shows nothing if the program
+// has several texts for one call. So e must have the same form, or have answered a call in its own text.
 func (d distance) plainlyNearer(e distance) bool {
-	onlyHere := func(part Part) bool { return !slices.Contains(e.beyond, part) }
-	oneTemplate := d.sameText && e.sameForm && e.arguments > 0
+	onlyHere := func(part Part) bool { return !slices.ContainsFunc(e.beyond, part.samePlace) }
+	fixedTexts := d.sameText && (e.sameForm || e.lent) && e.arguments > 0
 
-	return oneTemplate && len(d.beyond) < len(e.beyond) && !slices.ContainsFunc(d.beyond, onlyHere)
+	return fixedTexts && len(d.beyond) < len(e.beyond) && !slices.ContainsFunc(d.beyond, onlyHere)
 }
 
 // Deny returns the wording and the calls once a person has found that call repeats calls[i], or none of them if i is -1.

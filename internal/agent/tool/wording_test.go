@@ -17,8 +17,8 @@ var payTool = tool.Tool{Name: "pay", Outside: true}
 
 // work is a program that words its calls anew in each run, and a person who looks which of them were made.
 type work struct {
-	format  string        // of the arguments, with the deed and the time
-	reword  func() string // if not nil, it gives each call a format of its own
+	format  string                   // of the arguments, with the deed and the time
+	reword  func(deed string) string // if not nil, it gives each call a format of its own
 	now     int64
 	calls   []tool.Past
 	wording tool.Wording
@@ -29,7 +29,7 @@ type work struct {
 func (w *work) call(deed string) tool.Past {
 	w.now++
 	if w.reword != nil {
-		w.format = w.reword()
+		w.format = w.reword(deed)
 	}
 	args := fmt.Appendf(nil, w.format, deed, w.now)
 
@@ -85,13 +85,14 @@ func (w *work) run(t *testing.T, deeds string) string {
 // The deed has an argument of its own, or shares one with the time.
 const apart, inOne = `{"order":%q,"memo":"at %d"}`, `{"to":"sink","data":"%s at %d"}`
 
-var timeInMemo = tool.Part{Argument: "memo", Number: 1}
+var timeInMemo = tool.Part{Argument: "memo", Number: 1, After: "at"}
 
 // A program means two calls, and each of its first four runs takes either order. Both are made once, and each gets its own result.
 func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 	for _, format := range []string{
 		apart, inOne,
-		`{"data":{"at":"2027-01-09T11:05:%02[2]d.5Z","order":"A-17%[1]s","trace":"%[2]d0e8-e29b"}}`,
+		`{"data":{"at":"2027-01-09T11:05:%02[2]d.5Z","order":"A-17%[1]s","trace":"%08[2]d-abcd-41d4-a716-446655440000"}}`,
+		`{"file":"invoice-4%s-2027%d.pdf"}`, `{"text":"订单4%s于12:%02d"}`,
 		`{"text":"[%[2]d] Refund order 4%[1]s with 12.50"}`,
 	} {
 		for _, first := range []string{"a", "a?", "a-", "a b", "a b?", "a b-"} {
@@ -125,8 +126,8 @@ func TestSeedsOfProgramsThatReword(t *testing.T) {
 	}
 	for seed := range uint64(300) {
 		draw := rand.New(rand.NewPCG(seed, 0))
-		pick := func() string { return texts[draw.IntN(len(texts))] }
-		w := &work{format: pick(), made: map[string]int{}}
+		pick := func(string) string { return texts[draw.IntN(len(texts))] }
+		w := &work{format: pick(""), made: map[string]int{}}
 		free := seed%2 == 1
 		if free {
 			w.reword = pick
@@ -147,6 +148,40 @@ func TestSeedsOfProgramsThatReword(t *testing.T) {
 		if !free && (end != "done" || w.swapped) {
 			t.Errorf("seed %d, %s after %q: it ends with %q; results are swapped: %t", seed, w.format, first, end, w.swapped)
 		}
+	}
+}
+
+func TestAProgramWithTwoTextsEnds(t *testing.T) {
+	for _, first := range []string{"a b", "a b?", "a b-"} {
+		w := &work{made: map[string]int{}}
+		w.reword = func(deed string) string {
+			return map[string]string{"a": `{"memo":"%.0srefund order 41 at %d"}`, "b": `{"memo":"%.0sfee of 5 for order 41 at %d"}`}[deed]
+		}
+		w.crash(first)
+
+		for runs := 1; w.run(t, "ab") != "done"; runs++ {
+			if runs > 4 {
+				t.Fatalf("after %q it does not finish", first)
+			}
+		}
+		if w.swapped || w.made["a"] != 1 || w.made["b"] != 1 {
+			t.Errorf("after %q it has made %v; results are swapped: %t", first, w.made, w.swapped)
+		}
+	}
+}
+
+// The second number is the time in one text, and the order in another.
+func TestATimeInOneTextHidesNoOrderInAnother(t *testing.T) {
+	w := &work{format: `{"memo":"%.0srefund order 41 at %d"}`, made: map[string]int{}}
+	w.crash("a")
+	w.format = `{"memo":"fee of 5 for order 4%[1]s"}`
+	w.crash("b")
+	w.format = `{"memo":"%.0srefund order 41 at %d"}`
+	w.run(t, "a")
+
+	earlier := tool.NewEarlier(tool.Run{}, w.calls, w.wording)
+	if m := earlier.Take(t.Context(), payTool, []byte(`{"memo":"fee of 5 for order 4c"}`)); len(w.wording) == 0 || len(m.Open) == 0 {
+		t.Errorf("with the wording %v, another order's fee is %s", w.wording, verdict(m))
 	}
 }
 
@@ -258,7 +293,7 @@ func TestADenialConfirmsACallWithoutArguments(t *testing.T) {
 		}
 
 		if w.made["a"] != 1 || w.made["b"] != 1 || !slices.Equal(w.wording["pay"], []tool.Part{timeInMemo}) {
-			t.Errorf("it has made %v, and the wording is %q", w.made, w.wording)
+			t.Errorf("it has made %v, and the wording is %v", w.made, w.wording)
 		}
 	}
 }
