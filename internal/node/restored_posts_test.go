@@ -248,7 +248,9 @@ func TestARestoredFleetSendsACardOnce(t *testing.T) {
 		s.Advance(10 * time.Second)
 		file := auditedBackup(t, s.nodes["a"])
 		s.restart("a")
-		s.await("ada", 1)
+		card, _ := s.await("ada", 1)
+		s.press("UADA", card, "deny")
+		s.Until(func() bool { return !strings.Contains(s.cards("UADA")[0], "button") })
 
 		s.nodes["a"].stop()
 		s.nodes["b"].stop()
@@ -261,5 +263,8 @@ func TestARestoredFleetSendsACardOnce(t *testing.T) {
 		if cards := s.cards("UADA"); len(cards) != 1 {
 			t.Errorf("ada has %d cards, want 1", len(cards))
 		}
+
+		s.Advance(time.Minute)
+		s.expect(s.cards("UADA")[0], "button", "!Denied") // her decision is lost
 	})
 }

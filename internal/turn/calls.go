@@ -110,7 +110,8 @@ func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, args json
 	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(t.Name, args), EventIDs: c.turn.mail(), Totals: rules.From(ctx).Totals}
 	call.Wait, call.Thread = c.outliving.wait(t)
 
-	switch m := c.earlier.Take(ctx, t, args); {
+	m := c.earlier.Take(ctx, t, args)
+	switch {
 	case m.Value != nil:
 		return c.replay(ctx, m), nil
 	case m.Denied != nil:
@@ -127,7 +128,7 @@ func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, args json
 		}
 	}
 
-	return c.recordAndDo(ctx, t, call, args)
+	return c.recordAndDo(ctx, t, call, args, m.Again != nil)
 }
 
 // replay answers a call with an earlier one's result.
@@ -147,18 +148,17 @@ func markReplayed(ctx context.Context) {
 	}
 }
 
-// madeBefore reports whether a call of a Once tool has returned what an earlier attempt's equal call did. It then had no
-// second effect. A send that is meant twice returns another id.
-func (c *fencedCalls) madeBefore(t tool.Tool, ended events.CallReturned) bool {
+// madeBefore reports whether an earlier attempt's equal call is known to have returned the same.
+func (c *fencedCalls) madeBefore(ended events.CallReturned) bool {
 	isFirst := func(p tool.Past) bool {
 		return p.Same == ended.Same && p.Outcome == events.CallMade && bytes.Equal(p.Value, ended.Value)
 	}
 
-	return t.Once && len(ended.Value) > 0 && slices.ContainsFunc(slices.Concat(c.turn.Open, c.turn.Before), isFirst)
+	return len(ended.Value) > 0 && slices.ContainsFunc(slices.Concat(c.turn.Open, c.turn.Before), isFirst)
 }
 
-// recordAndDo attests a call, records it in the seat's memory, and makes it.
-func (c *fencedCalls) recordAndDo(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage) (json.RawMessage, error) {
+// recordAndDo attests a call, records it in the seat's memory, and makes it. With again, it has an earlier call's ids.
+func (c *fencedCalls) recordAndDo(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage, again bool) (json.RawMessage, error) {
 	call, err := c.admit(ctx, call)
 	if err != nil {
 		return nil, err
@@ -179,7 +179,7 @@ func (c *fencedCalls) recordAndDo(ctx context.Context, t tool.Tool, call events.
 		return nil, err
 	}
 	if call.Wait == 0 {
-		return c.doRecorded(ctx, t, call, args)
+		return c.doRecorded(ctx, t, call, args, again)
 	}
 
 	return c.outlive(ctx, t, call, args)
@@ -201,13 +201,13 @@ func (c *fencedCalls) deny(ctx context.Context, t tool.Tool, name string, args j
 }
 
 // doRecorded makes a call whose beginning is on record, and records what became of it.
-func (c *fencedCalls) doRecorded(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage) (json.RawMessage, error) {
+func (c *fencedCalls) doRecorded(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage, again bool) (json.RawMessage, error) {
 	value, outcome, err := c.do(ctx, t, t.Name, args, call.Repeats) // after a panic it is unknown what became of the call
 	ended := events.CallReturned{OutsideCall: call, Outcome: outcome}
 	if err == nil && len(value) <= maxRecorded && events.ValidData(value) == nil && c.kept.Add(int64(len(value))) <= maxRecordsFor {
 		ended.Value = value
 	}
-	ended.Replayed = c.madeBefore(t, ended)
+	ended.Replayed = again && c.madeBefore(ended)
 	if ended.Replayed {
 		markReplayed(ctx)
 	}

@@ -119,7 +119,7 @@ func (c *fencedCalls) outlive(ctx context.Context, t tool.Tool, call events.Outs
 				broke = &runner.PanicError{Value: p, Stack: debug.Stack()}
 			}
 		}()
-		value, err = c.doRecorded(ctx, t, call, args)
+		value, err = c.doRecorded(ctx, t, call, args, false) // a server's call has no ids
 	})
 	select {
 	case <-f.done:

@@ -198,6 +198,11 @@ func (x *courier) send(ctx context.Context, c company.Company, n events.Notice, 
 		return err
 	}
 	p.next = time.Now().Add(marksEvery)
+	if n.At.Before(x.Outbox.LostUntil) { // the card may be the lost fleet's, and show a decision that is lost too
+		p.draft = nil
+		p.next = time.Time{}
+	}
+
 	return x.sent(ctx, n, message)
 }
 
