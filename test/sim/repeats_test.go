@@ -78,6 +78,7 @@ type careless struct {
 	plain  bool // it is a program without a model
 	stamps bool // it has new words at every start, and fails at the first error
 	memos  bool // those words have an argument of their own
+	texts  bool // it has a second text for each call
 
 	lock    sync.Mutex
 	denials map[string]map[string]bool // by deed, the jobs
@@ -107,6 +108,9 @@ func (c *careless) plan(mail string) (deeds []string, callFor func(deed string) 
 		words := deed
 		if (draw.IntN(3) == 0 || c.stamps) && !c.memos {
 			words += fmt.Sprint(", in the words of start ", start)
+		}
+		if c.texts && draw.IntN(2) == 0 {
+			words = fmt.Sprint("Start ", start, ": please see to ", deed)
 		}
 		if strings.Contains(deed, "send") {
 			return tool.NameSend, fmt.Sprintf(`{"to":"sink","data":%q}`, words)
@@ -280,6 +284,7 @@ func TestSeedsRepeatNoCall(t *testing.T) {
 
 		"service with stamps": `{service: {url: "ws://localhost"}}`,
 		"exec with stamps":    "{exec: [simulated]}",
+		"exec with texts":     "{exec: [simulated]}",
 		"exec with memos":     "{exec: [simulated]}",
 	} {
 		for n := *seed; n < *seed+uint64(*seeds); n++ {
@@ -287,7 +292,8 @@ func TestSeedsRepeatNoCall(t *testing.T) {
 				c := &careless{seed: n, denials: map[string]map[string]bool{}}
 				c.plain = name != "model" && name != "agent"
 				c.memos = strings.HasSuffix(name, "memos")
-				c.stamps = strings.HasSuffix(name, "stamps") || c.memos
+				c.texts = strings.HasSuffix(name, "texts")
+				c.stamps = strings.Contains(name, " with ")
 				keys := ", runner: " + runs + ", supervisor: ada, learning: {by: none}"
 				inShop(t, protocols[n%3], "bc", "", keys, c.think, func(t *testing.T, s *shopFleet) {
 					c.shopFleet = s

@@ -96,7 +96,7 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 			return Match{Again: &p}, i
 		}
 
-		return answer(t, p), i
+		return e.answer(t, p, args), i
 	}
 	if i := find(func(p Past) bool { return p.Outcome == events.CallRefused }); i >= 0 {
 		return Match{Denied: new(e.left[i])}, -1
@@ -105,7 +105,7 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 		return Match{}, find(Past.open)
 	}
 	if i := e.reworded(t, args); i >= 0 {
-		return answer(t, e.left[i]), i
+		return e.answer(t, e.left[i], args), i
 	}
 
 	denied := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return p.Tool != t.Name || p.Outcome != events.CallRefused })
@@ -118,7 +118,14 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 	return Match{Open: open}, -1
 }
 
-func answer(t Tool, p Past) Match {
+// answer gives a call the result of p. If that could as well be another call's, it only says that the call was made.
+// The caller holds mu.
+func (e *Earlier) answer(t Tool, p Past, args json.RawMessage) Match {
+	call := Past{Tool: t.Name, Args: args}
+	if p.Same != SameCall(t.Name, args) && e.wording.inDoubt(e.fitting(slices.Concat(e.replayed, e.left), call), call) {
+		p.Value = nil
+	}
+
 	return Match{Value: noted(t, p), Confirmed: len(p.Value) == 0, Unlisted: p.Unlisted}
 }
 
@@ -130,10 +137,17 @@ func (e *Earlier) reworded(t Tool, args json.RawMessage) int {
 	}
 
 	call := Past{Tool: t.Name, Args: args}
-	fitting := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return !p.open() || !e.wording.covers(p, call) })
-	near := e.wording.Nearest(fitting, call)
+	near := e.wording.nearest(e.fitting(e.left, call), call)
+	if len(near) == 0 || !near[0].hasResult() {
+		return -1
+	}
 
-	return slices.IndexFunc(e.left, func(p Past) bool { return p.Is(near) && p.hasResult() })
+	return slices.IndexFunc(e.left, near[0].Is)
+}
+
+// fitting returns the open calls that call may repeat in other words.
+func (e *Earlier) fitting(calls []Past, call Past) []Past {
+	return slices.DeleteFunc(slices.Clone(calls), func(p Past) bool { return !p.open() || !e.wording.covers(p, call) })
 }
 
 // Made answers a call that a rule now stops, or that now needs approval, if the agent made it before. Otherwise it would be
@@ -150,7 +164,7 @@ func (e *Earlier) Made(ctx context.Context, t Tool, args json.RawMessage) Match 
 		return Match{}
 	}
 
-	m := answer(t, e.left[i])
+	m := e.answer(t, e.left[i], args)
 	e.close(t, i, true, args)
 
 	return m

@@ -2,7 +2,9 @@ package tool
 
 import (
 	"encoding/json"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -15,65 +17,86 @@ type Part struct {
 	After    string `json:"after,omitempty"`  // the last word before the number, since another text may have an order in that place
 }
 
-func (p Part) samePlace(q Part) bool { return p.Argument == q.Argument && p.Number == q.Number }
-
 // maxNumbers bounds the parts of an argument. Further numbers belong to its text.
 const maxNumbers = 32
 
-// word keeps a UUID, a time or an amount in one piece. A word that has a digit counts as a number.
-var word = regexp.MustCompile(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[[:alnum:]]+(?:[:.]\d+)*|\pL+`)
+// word keeps a UUID, a date with its time, and an amount in one piece. A word that has a digit counts as a number.
+var word = regexp.MustCompile(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|(?:\d{4}-\d\d-)?[[:alnum:]]+(?:[:.]\d+)*|\pL+`)
 
-type partValue struct {
-	part Part
-	text string
+// An argument is a value, taken apart.
+type argument struct {
+	text    string   // with 0 in place of each number
+	numbers []string // in their order
+	parts   []Part   // of the numbers
 }
 
-// partsOf returns the parts by their places, which have no After. Arguments that were not kept have none.
-func partsOf(args json.RawMessage) map[Part]partValue {
-	var byName map[string]json.RawMessage
-	_ = json.Unmarshal(args, &byName)
+// argumentsOf returns none for arguments that were not kept.
+func argumentsOf(p Past) map[string]argument {
+	var values map[string]json.RawMessage
+	_ = json.Unmarshal(p.Args, &values)
 
-	parts := map[Part]partValue{}
-	for name, value := range byName {
-		whole := Part{Argument: name}
-		number := whole
-		text := word.ReplaceAllStringFunc(canonical(value), func(w string) string {
-			if number.Number == maxNumbers || !strings.ContainsFunc(w, unicode.IsDigit) {
-				number.After = w
+	all := map[string]argument{}
+	for name, value := range values {
+		var a argument
+		var last string
+		a.text = word.ReplaceAllStringFunc(canonical(value), func(w string) string {
+			if len(a.numbers) == maxNumbers || !strings.ContainsFunc(w, unicode.IsDigit) {
+				last = w
 				return w
 			}
-			number.Number++
-			parts[Part{Argument: name, Number: number.Number}] = partValue{number, w}
+			a.numbers = append(a.numbers, w)
+			a.parts = append(a.parts, Part{Argument: name, Number: len(a.numbers), After: last})
 
 			return "0"
 		})
-		parts[whole] = partValue{whole, text}
+		all[name] = a
 	}
 
-	return parts
+	return all
 }
 
-// differences returns the parts in which call differs from p.
-func differences(p, call Past) (parts []Part) {
-	was, is := partsOf(p.Args), partsOf(call.Args)
-	for place, v := range was {
-		if v.text != is[place].text {
-			parts = append(parts, v.part)
+// differences returns the parts of p that call does not have, and counts the numbers that it has. In another text, a number
+// may stand anywhere.
+func differences(p, call Past) (parts []Part, keptNumbers int) {
+	was, is := argumentsOf(p), argumentsOf(call)
+	names := maps.Clone(was)
+	maps.Copy(names, is)
+
+	for name := range names {
+		old, now := was[name], is[name]
+		if old.text != now.text {
+			parts = append(parts, Part{Argument: name})
 		}
-		delete(is, place)
-	}
-	for _, v := range is {
-		parts = append(parts, v.part)
+
+		for i, number := range old.numbers {
+			kept := slices.Contains(now.numbers, number)
+			if old.text == now.text {
+				kept = now.numbers[i] == number
+			}
+
+			if kept {
+				keptNumbers++
+			} else {
+				parts = append(parts, old.parts[i])
+			}
+		}
 	}
 
-	return parts
+	return parts, keptNumbers
 }
 
-func wordsOf(p Past) map[string]bool {
-	set := map[string]bool{}
-	for _, text := range word.FindAllString(canonical(p.Args), -1) {
-		set[text] = true
+// sharedWords counts the different words that both calls have.
+func sharedWords(p, call Past) (n int) {
+	said := map[string]bool{}
+	for _, w := range word.FindAllString(canonical(call.Args), -1) {
+		said[w] = true
+	}
+	for _, w := range word.FindAllString(canonical(p.Args), -1) {
+		if said[w] {
+			n++
+			delete(said, w)
+		}
 	}
 
-	return set
+	return n
 }

@@ -2,6 +2,7 @@ package tool
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
 	"slices"
 
@@ -15,101 +16,115 @@ type Wording map[string][]Part
 // whyConfirmed is what Deny notes on a call. Jobs keep this text, so its words must stay.
 const whyConfirmed = "A person has confirmed that this call was made."
 
-// beyond returns the differences that are not wording.
-func (w Wording) beyond(p, call Past) []Part {
-	return slices.DeleteFunc(differences(p, call), func(part Part) bool {
-		if w.isFree(p.Tool, part.Argument) {
-			return slices.ContainsFunc(w[p.Tool], part.samePlace)
-		}
-
-		return slices.Contains(w[p.Tool], part)
-	})
-}
-
-// isFree reports whether the program writes the text of an argument anew for each call.
-func (w Wording) isFree(name, argument string) bool {
-	return slices.Contains(w[name], Part{Argument: argument})
-}
-
-// covers reports whether call is p in other words.
-func (w Wording) covers(p, call Past) bool {
-	return p.Tool == call.Tool && len(w[p.Tool]) > 0 && p.Args != nil && len(w.beyond(p, call)) == 0
-}
-
-// Nearest returns the open call from which call differs in the fewest arguments, or the zero Past.
-//
-// Among equals it is one with a result. To take a call for made that was not would leave a result over, which another call
-// could get without being made. So a call without a result must be plainly nearer than each call that has one.
-func (w Wording) Nearest(open []Past, call Past) Past {
-	// A call whose arguments are gone is far from every call, so it would never be chosen before a result that is taken.
-	someUnseen := slices.ContainsFunc(open, func(p Past) bool { return p.Args == nil })
-
-	var all []distance
-	for _, p := range open {
-		taken := p.lent && someUnseen && !w.covers(p, call)
-		if p.Resembles == nil && !taken {
-			all = append(all, w.distance(p, call))
-		}
-	}
-	if len(all) == 0 {
-		return Past{}
-	}
-
-	slices.SortStableFunc(all, func(d, e distance) int {
-		return cmp.Or(d.arguments-e.arguments, len(d.beyond)-len(e.beyond), e.shared-d.shared)
-	})
-	all = slices.DeleteFunc(slices.Clone(all), func(d distance) bool { return d.arguments > all[0].arguments })
-	i := slices.IndexFunc(all, func(d distance) bool {
-		return d.hasResult() || !slices.ContainsFunc(all, func(e distance) bool { return e.hasResult() && !d.plainlyNearer(e) })
-	})
-
-	return all[i].Past
-}
-
 // A distance says how far a call is from an earlier one.
 type distance struct {
 	Past
-	beyond    []Part
-	arguments int  // that differ beyond wording
-	shared    int  // words
-	sameText  bool // they differ in nothing but numbers
-	sameForm  bool // they have their words in the same places
+	beyond    []Part // the differences that are not wording
+	arguments int    // that have such a difference, unless their text is written anew each time
+	kept      int    // its numbers that the call has too
+	lacking   int    // its other numbers
+	reworded  bool   // the text around the numbers differs
 }
 
 func (w Wording) distance(p, call Past) distance {
-	d := distance{Past: p, beyond: w.beyond(p, call)}
-	d.sameText = !slices.ContainsFunc(differences(p, call), func(part Part) bool { return part.Number == 0 })
-	d.sameForm = word.ReplaceAllString(canonical(p.Args), "") == word.ReplaceAllString(canonical(call.Args), "")
-
+	parts, kept := differences(p, call)
+	d := distance{Past: p, kept: kept}
 	arguments := map[string]bool{}
-	for _, part := range d.beyond {
-		if !w.isFree(p.Tool, part.Argument) { // there a number may have moved
+	for _, part := range parts {
+		if part.Number == 0 {
+			d.reworded = true
+		} else {
+			d.lacking++
+		}
+		if slices.Contains(w[p.Tool], part) {
+			continue
+		}
+
+		d.beyond = append(d.beyond, part)
+		if !slices.Contains(w[p.Tool], Part{Argument: part.Argument}) {
 			arguments[part.Argument] = true
 		}
 	}
 	d.arguments = len(arguments)
 
-	said := wordsOf(call)
-	for text := range wordsOf(p) {
-		if said[text] {
-			d.shared++
-		}
-	}
-
 	return d
 }
 
-// plainlyNearer reports whether d differs in numbers alone, and e in the same ones and in more. That shows nothing if the program
-// has several texts for one call. So e must have the same form, or have answered a call in its own text.
-func (d distance) plainlyNearer(e distance) bool {
-	onlyHere := func(part Part) bool { return !slices.ContainsFunc(e.beyond, part.samePlace) }
-	fixedTexts := d.sameText && (e.sameForm || e.lent) && e.arguments > 0
+// covers reports whether call is p in other words.
+func (w Wording) covers(p, call Past) bool {
+	return p.Tool == call.Tool && len(w[p.Tool]) > 0 && p.Args != nil && len(w.distance(p, call).beyond) == 0
+}
 
-	return fixedTexts && len(d.beyond) < len(e.beyond) && !slices.ContainsFunc(d.beyond, onlyHere)
+// replaces reports whether r may have been made in place of p, whose outcome was unknown. If both had a result, one would be
+// left over, and another call could get it without being made.
+func (w Wording) replaces(r, p Past) bool {
+	return r.hasResult() && r.At.After(p.At) && (w.covers(r, p) || w.covers(p, r))
+}
+
+// nearest returns the open calls from which call differs in the fewest arguments, the likeliest first.
+func (w Wording) nearest(open []Past, call Past) (all []distance) {
+	// A call whose arguments are gone is far from every call, so it would never be chosen before a result that is taken.
+	someUnseen := slices.ContainsFunc(open, func(p Past) bool { return p.Args == nil })
+	for _, p := range open {
+		taken := p.lent && someUnseen && !w.covers(p, call)
+		replaced := !p.hasResult() && slices.ContainsFunc(open, func(r Past) bool { return w.replaces(r, p) })
+		if p.Resembles == nil && !taken && !replaced {
+			all = append(all, w.distance(p, call))
+		}
+	}
+
+	unseen := func(d distance) int { return 1 - min(len(d.Args), 1) }
+	slices.SortStableFunc(all, func(d, e distance) int {
+		if order := cmp.Or(d.arguments-e.arguments, unseen(d)-unseen(e), e.kept-d.kept, d.lacking-e.lacking); order != 0 {
+			return order
+		}
+
+		return sharedWords(e.Past, call) - sharedWords(d.Past, call)
+	})
+
+	return slices.DeleteFunc(slices.Clone(all), func(d distance) bool { return d.arguments > all[0].arguments })
+}
+
+// inDoubt reports whether nothing but free words says that call repeats one of these calls, and not another.
+func (w Wording) inDoubt(calls []Past, call Past) bool {
+	near := w.nearest(calls, call)
+	alike := func(d distance) bool { return d.Same != near[0].Same && d.kept == near[0].kept }
+
+	return len(near) > 0 && near[0].reworded && slices.ContainsFunc(near, alike)
+}
+
+// A Question is what a person is asked about a program's call.
+type Question struct {
+	Args    json.RawMessage // of the call to approve or deny
+	Repeats Past            // the open call that a denial means, or zero
+	Guessed bool            // another is as near, so a denial does not show that this one was made
+}
+
+// Question returns what to ask about a call that may repeat one of open. That is the call itself, until a denial has shown that
+// the program rewords. From then on, an unknown outcome that the call could not settle comes first, in its own arguments.
+func (w Wording) Question(open []Past, call Past) Question {
+	near := w.nearest(open, call)
+	if len(near) == 0 {
+		return Question{Args: call.Args}
+	}
+
+	first := near[0].Past
+	guessed := len(near) > 1 && first.Args != nil && first.Same != SameCall(call.Tool, call.Args)
+	for i, d := range near {
+		// A later call may have taken its place in other words, and the person would find that one made.
+		overtaken := i > 0 && slices.ContainsFunc(near, func(e distance) bool { return e.hasResult() && e.At.After(d.At) })
+		unsettled := !d.hasResult() && d.Args != nil && !overtaken
+		if guessed && unsettled && len(w[call.Tool]) > 0 {
+			return Question{Args: d.Args, Repeats: d.Past}
+		}
+	}
+
+	return Question{Args: call.Args, Repeats: first, Guessed: guessed}
 }
 
 // Deny returns the wording and the calls once a person has found that call repeats calls[i], or none of them if i is -1.
-func (w Wording) Deny(calls []Past, i int, call Past) (Wording, []Past) {
+// guessed is that of the Question.
+func (w Wording) Deny(calls []Past, i int, guessed bool, call Past) (Wording, []Past) {
 	if i < 0 {
 		i = len(calls)
 		calls = append(calls, call)
@@ -126,19 +141,15 @@ func (w Wording) Deny(calls []Past, i int, call Past) (Wording, []Past) {
 		p.Same = call.Same
 		p.Args = call.Args
 	}
-	if !p.hasResult() {
+	if !p.hasResult() && !guessed {
 		p.Unlisted = p.Outcome != events.CallMade
 		p.Outcome = events.CallMade
 		p.Why = whyConfirmed
 	}
 
-	more := w.beyond(*p, call)
-	next[call.Tool] = slices.Concat(w[call.Tool], more)
+	next[call.Tool] = slices.Concat(w[call.Tool], w.distance(*p, call).beyond)
 	for k, q := range calls {
-		mayBeSame := func(r Past) bool {
-			return r.hasResult() && r.Tool == q.Tool && !r.Is(q) && next.distance(r, q).arguments == 0
-		}
-		if len(more) > 0 && q.Tool == call.Tool && q.Why == whyConfirmed && slices.ContainsFunc(calls, mayBeSame) { // only wording told them apart
+		if q.Why == whyConfirmed && slices.ContainsFunc(calls, func(r Past) bool { return next.replaces(r, q) }) {
 			calls[k].Outcome = events.CallUnknown
 			calls[k].Why = ""
 		}

@@ -1,6 +1,7 @@
 package tool_test
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -23,7 +24,8 @@ type work struct {
 	calls   []tool.Past
 	wording tool.Wording
 	made    map[string]int
-	swapped bool // a call has got the result of another deed
+	deeds   map[string]string // by tool.SameCall
+	swapped bool              // a call has got the result of another deed
 }
 
 func (w *work) call(deed string) tool.Past {
@@ -32,6 +34,10 @@ func (w *work) call(deed string) tool.Past {
 		w.format = w.reword(deed)
 	}
 	args := fmt.Appendf(nil, w.format, deed, w.now)
+	if w.deeds == nil {
+		w.deeds = map[string]string{}
+	}
+	w.deeds[tool.SameCall("pay", args)] = deed
 
 	return tool.Past{Tool: "pay", Args: args, Same: tool.SameCall("pay", args), At: time.Unix(w.now, 0)}
 }
@@ -70,16 +76,27 @@ func (w *work) run(t *testing.T, deeds string) string {
 			return "refused"
 		case len(m.Open) == 0:
 			w.make(deed, p)
-		case w.made[deed] == 0:
-			w.make(deed, p)
-			return ""
 		default:
-			w.wording, w.calls = w.wording.Deny(w.calls, slices.IndexFunc(w.calls, w.wording.Nearest(m.Open, p).Is), p)
+			w.decide(w.wording.Question(m.Open, p), p)
 			return ""
 		}
 	}
 
 	return "done"
+}
+
+// decide approves the call of a question if its deed is not done.
+func (w *work) decide(q tool.Question, p tool.Past) {
+	p.Args = q.Args
+	p.Same = tool.SameCall("pay", q.Args)
+	deed := w.deeds[p.Same]
+	if w.made[deed] > 0 {
+		w.wording, w.calls = w.wording.Deny(w.calls, slices.IndexFunc(w.calls, q.Repeats.Is), q.Guessed, p)
+		return
+	}
+
+	w.calls = slices.DeleteFunc(w.calls, func(old tool.Past) bool { return old.Same == p.Same })
+	w.make(deed, p)
 }
 
 // The deed has an argument of its own, or shares one with the time.
@@ -117,21 +134,19 @@ func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 	}
 }
 
-// A program means three calls, and takes any order in each run. With a fixed text it always ends. If it writes its texts freely, it
-// may be refused, but it never ends without having made each call once.
+// A program means three calls, and takes any order in each run. If it has one text, or numbers its orders in all its texts, it ends,
+// and each call gets its own result. Any other may be refused, but never ends without having made each call once.
 func TestSeedsOfProgramsThatReword(t *testing.T) {
+	const numbered = 4
 	texts := []string{
-		`{"memo":"pay order %s1 at %d"}`, `{"memo":"refund %s1, as agreed at %d"}`, `{"memo":"%[2]d: 20 for %[1]s1"}`,
-		`{"memo":"pay order %s at %d"}`, `{"memo":"give %s the money back%.0[1]s"}`, `{"memo":"pay %[1]s1"}`,
+		`{"memo":"pay order %s1 at %d"}`, `{"memo":"refund %s1, as agreed at %d"}`, `{"memo":"%[2]d: 20 for %[1]s1"}`, `{"memo":"pay %[1]s1"}`,
+		`{"memo":"pay order %s at %d"}`, `{"memo":"give %[1]s the money back"}`,
 	}
-	for seed := range uint64(300) {
+	for seed := range uint64(600) {
 		draw := rand.New(rand.NewPCG(seed, 0))
-		pick := func(string) string { return texts[draw.IntN(len(texts))] }
-		w := &work{format: pick(""), made: map[string]int{}}
-		free := seed%2 == 1
-		if free {
-			w.reword = pick
-		}
+		w := &work{format: texts[draw.IntN(len(texts))], now: 100, made: map[string]int{}}
+		own := [][]string{{w.format}, texts[:numbered], texts}[seed%3]
+		w.reword = func(string) string { return own[draw.IntN(len(own))] }
 		first := "a b c"[:1+2*draw.IntN(3)] + []string{"", "?", "-"}[draw.IntN(3)]
 		w.crash(first)
 
@@ -145,8 +160,8 @@ func TestSeedsOfProgramsThatReword(t *testing.T) {
 		if twice || end == "" || (end == "done" && !once) {
 			t.Errorf("seed %d, after %q: it ends with %q, and has made %v", seed, first, end, w.made)
 		}
-		if !free && (end != "done" || w.swapped) {
-			t.Errorf("seed %d, %s after %q: it ends with %q; results are swapped: %t", seed, w.format, first, end, w.swapped)
+		if len(own) <= numbered && (end != "done" || w.swapped) {
+			t.Errorf("seed %d, %d texts, after %q: it ends with %q; results are swapped: %t", seed, len(own), first, end, w.swapped)
 		}
 	}
 }
@@ -215,14 +230,50 @@ func TestADenialLeavesNoResultOver(t *testing.T) {
 		calls := c.calls
 		for _, memo := range c.denied {
 			denied := past(memo, 3, "")
-			wording, calls = wording.Deny(calls, slices.IndexFunc(calls, wording.Nearest(calls, denied).Is), denied)
+			q := wording.Question(calls, denied)
+			if bytes.Contains(q.Args, []byte("fee")) && !bytes.Equal(q.Args, denied.Args) { // the person would approve it
+				break
+			}
+			wording, calls = wording.Deny(calls, slices.IndexFunc(calls, q.Repeats.Is), q.Guessed, denied)
 		}
 
-		earlier := tool.NewEarlier(tool.Run{}, calls, wording)
-		refund := earlier.Take(t.Context(), payTool, past(c.denied[len(c.denied)-1], 4, "").Args)
-		confirmed := slices.ContainsFunc(calls, func(p tool.Past) bool { return p.Outcome == events.CallMade && p.Value == nil })
-		if fee := earlier.Take(t.Context(), payTool, []byte(`{"memo":"fee"}`)); refund.Value == nil || len(fee.Open) == 0 || confirmed {
-			t.Errorf("%s: the refund is %s, and a fee %s", name, verdict(refund), verdict(fee))
+		if slices.ContainsFunc(calls, func(p tool.Past) bool { return p.Outcome == events.CallMade && p.Value == nil }) {
+			t.Errorf("%s: the call without an answer counts as made", name)
+		}
+	}
+}
+
+// Only free words tell these calls apart, so no result can be handed out with certainty.
+func TestAGuessHandsOutNoResult(t *testing.T) {
+	w := &work{format: `{"memo":"pay %[1]s"}`, made: map[string]int{}}
+	w.crash("a b")
+	w.format = `{"memo":"give %[1]s the money"}`
+
+	earlier := tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {{Argument: "memo"}}})
+	for _, deed := range []string{"b", "a"} {
+		if m := earlier.Take(t.Context(), payTool, w.call(deed).Args); !m.Confirmed {
+			t.Errorf("the call for %s gets %s", deed, verdict(m))
+		}
+	}
+}
+
+// A question has the earlier call's arguments only after a denial, and only while no later call may have taken its place.
+func TestWhichCallAPersonIsAskedAbout(t *testing.T) {
+	for _, c := range []struct {
+		first   string
+		wording tool.Wording
+		own     bool
+	}{
+		{"a b?", nil, false},
+		{"a b?", tool.Wording{"pay": {{Argument: "memo"}}}, true},
+		{"b? a", tool.Wording{"pay": {{Argument: "memo"}}}, false},
+	} {
+		w := &work{format: `{"memo":"order 4%s at %d"}`, made: map[string]int{}}
+		w.crash(c.first)
+
+		q := c.wording.Question(w.calls, w.call("a"))
+		if own := bytes.Contains(q.Args, []byte("4b")); own != c.own {
+			t.Errorf("after %q and with the wording %v, a person is asked about %s", c.first, c.wording, q.Args)
 		}
 	}
 }
@@ -231,7 +282,7 @@ func TestCallsInAnotherOrderGetTheirOwnResults(t *testing.T) {
 	w := &work{format: inOne, made: map[string]int{}}
 	w.crash("a b")
 
-	earlier := tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {{Argument: "data"}, {Argument: "data", Number: 1}}})
+	earlier := tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {{Argument: "data"}, {Argument: "data", Number: 1, After: "at"}}})
 	if got := verdict(earlier.Take(t.Context(), payTool, w.call("b").Args)); got != "b" {
 		t.Errorf("the second call gets %s", got)
 	}

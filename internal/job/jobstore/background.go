@@ -28,6 +28,7 @@ type Repeats struct {
 	Rerun   *runner.Rerun `json:"rerun,omitempty"` // nil if the agent is to read the job's result
 	Wording tool.Wording  `json:"wording,omitempty"`
 	Nearest int           `json:"nearest,omitempty"` // the place in Open, from 1, of the call that the requested one most likely repeats
+	Guessed bool          `json:"guessed,omitempty"` // see tool.Question
 }
 
 // OpenCall is the stored form of an open call.
