@@ -208,7 +208,7 @@ type JobExchange struct {
 	Answer   JobData `json:"answer,omitzero"`
 	// By is the token or the human role whose words Answer has. Release 0.6.0 wrote none.
 	By    string `json:"by,omitempty"`
-	Start string `json:"start,omitempty"` // the launch's Push.Start, if the job is a proposal
+	Start string `json:"start,omitempty"` // the launch's Push.Start, if the job is a proposal that had no branch yet
 }
 
 // JobLaunch is one launch of a job's command.

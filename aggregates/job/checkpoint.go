@@ -70,20 +70,20 @@ func mayBeContinued(j Record) bool {
 // isDeadEnd reports whether j is a proposal whose work no later one may start from.
 func isDeadEnd(j Record) bool {
 	suspect := proposesOnSchedule(j) && j.Checkpoint.Inherited               // that work may be why it has failed, and would then fail every run
-	startUnknown := IsProposal(j) && j.Push.Old != "" && firstStart(j) == "" // older releases did not record it
+	startUnknown := IsProposal(j) && j.Push.Old != "" && branchStart(j) == "" // older releases did not record it
 
 	return suspect || startUnknown
 }
 
 func proposesOnSchedule(j Record) bool { return IsProposal(j) && j.Schedule != "" }
 
-// firstStart returns the commit of the base branch from which a proposal had started when it first asked a question, or "".
-func firstStart(j Record) string {
-	if len(j.Exchanges) == 0 {
-		return ""
+// branchStart returns the commit of the base branch from which a proposal had started when it made its branch and asked, or "".
+func branchStart(j Record) (start string) {
+	for _, e := range j.Exchanges {
+		start = cmp.Or(e.Start, start)
 	}
 
-	return j.Exchanges[0].Start
+	return start
 }
 
 // forgetRefused is for a job whose work was refused. Nobody tells a schedule's next run to undo such work, so that does not get it.
@@ -152,7 +152,7 @@ func HandOver(j Record, stored Checkpoint, now events.JobPush) Checkpoint {
 	retry := j.Outcome == "" // otherwise the launch is that of the next job
 	if !retry && IsProposal(j) && stored.Push.Old != "" {
 		// The next proposal has a new branch. What j has pushed becomes part of its work, and is checked again.
-		stored.Push = events.JobPush{Start: firstStart(j)}
+		stored.Push = events.JobPush{Start: branchStart(j)}
 	}
 
 	c := stored

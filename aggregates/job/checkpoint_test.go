@@ -246,11 +246,12 @@ func TestCapsCutAJobShortOnlySoOften(t *testing.T) {
 }
 
 // The holder takes the commit at which a launch starts for checked, so a new branch must start on the base branch.
-func TestWorkAfterAQuestionIsHandedOnFromItsFirstStart(t *testing.T) {
+func TestWorkAfterAQuestionIsHandedOnFromWhereItsBranchBegan(t *testing.T) {
 	now := time.Unix(1000, 0)
 	j := *failedRun("run", now)
-	for _, start := range []string{"main", "half"} {
-		j.Push.Start = start
+	for _, launch := range []events.JobPush{{Start: "before any push"}, {Start: "main"}, {Old: "half", Start: "half"}} {
+		j.Push.Old = launch.Old
+		j.Push.Start = launch.Start
 		j = job.AskAfterPush(j, 0, now)
 	}
 	stored := job.Checkpoint{Work: []byte("work"), Push: events.JobPush{Ref: j.Push.Ref, Old: "more", Start: "more"}}

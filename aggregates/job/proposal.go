@@ -28,7 +28,11 @@ func LastLaunchAsked(j Record) bool {
 // AskAfterPush makes j wait for the answer to the question that is its result. Only mail past mailEnd can give it.
 func AskAfterPush(j Record, mailEnd uint64, now time.Time) Record {
 	j = ReleaseSandbox(stopWaiting(j))
-	j.Exchanges = append(slices.Clip(j.Exchanges), events.JobExchange{Launch: j.Sandbox.Launch, Question: j.Result, Start: j.Push.Start})
+	asked := events.JobExchange{Launch: j.Sandbox.Launch, Question: j.Result}
+	if j.Push.Old == "" {
+		asked.Start = j.Push.Start
+	}
+	j.Exchanges = append(slices.Clip(j.Exchanges), asked)
 	j.AnswerAfter = mailEnd
 
 	j.Asked = false
