@@ -33,6 +33,7 @@ const (
 type manifest struct {
 	work
 	Start   string
+	Branch  string   // of the job that saved it; "" from release 0.6.0
 	Fetched []string // commits that are in the pack, but came from the forge
 	memory
 }
@@ -140,7 +141,7 @@ func (c *collector) glance() string {
 func (c *collector) describe() manifest {
 	before := c.position()
 	c.isolate()
-	m := manifest{work: c.readRefs(), Start: c.plan.Start}
+	m := manifest{work: c.readRefs(), Start: c.plan.Start, Branch: c.plan.Branch}
 	parents := append([]string{m.Head}, m.Merging...)
 	c.readBases(parents)
 

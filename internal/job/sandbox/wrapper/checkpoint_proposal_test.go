@@ -44,6 +44,20 @@ func TestTheNextProposalPushesWhatWasPushedBeforeAQuestionToo(t *testing.T) {
 	}
 }
 
+func TestTheNextProposalPushesInheritedCommitsWithoutAnyOfItsOwn(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, plain)
+	if s := r.retry(r.failAfterQuestion("echo 1 >scratch")); !s.Restored {
+		t.Fatalf("got %+v", s.Saving)
+	}
+
+	r.sh("work", "rm scratch")
+	report := r.collect()
+	if got := r.changes(r.plan.Start); got != "A:half" {
+		t.Errorf("pushed %q; the report is %+v", got, report)
+	}
+}
+
 func TestTheNextProposalStartsAfreshIfTheWorkDoesNotFit(t *testing.T) {
 	for name, change := range map[string]string{
 		"the branch is gone": "git branch -qD tenure/dev/job-first; git reflog expire --expire=now --all; git gc -q --prune=now",

@@ -97,6 +97,7 @@ func (p Plan) restore() (manifest, error) {
 	}
 	g.run("read-tree", "--reset", "-u", "--end-of-options", m.Files)
 	g.run("read-tree", "--reset", "--end-of-options", m.Staged)
+	m.renameBranch(p.Branch)
 	m.restoreRefs(g)
 
 	if len(m.Merging) > 0 {
@@ -106,7 +107,18 @@ func (p Plan) restore() (manifest, error) {
 	return m, g.err()
 }
 
-func (m manifest) restoreRefs(g git) {
+// renameBranch makes the branch of a failed proposal that of the next one. On any other, its pushed commits would not count as work.
+func (m *manifest) renameBranch(to string) {
+	if commit, found := m.Branches[m.Branch]; found {
+		delete(m.Branches, m.Branch)
+		m.Branches[to] = commit
+		if m.Current == m.Branch {
+			m.Current = to
+		}
+	}
+}
+
+func (m *manifest) restoreRefs(g git) {
 	const message = "restored from a checkpoint"
 	for _, commit := range m.Fetched { // collector.fetched looks for this message
 		g.run("update-ref", "--no-deref", "-m", "fetch origin: "+message, "--", "HEAD", commit)
