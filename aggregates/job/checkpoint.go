@@ -86,8 +86,8 @@ func branchStart(j Record) (start string) {
 	return start
 }
 
-// forgetRefused is for a job whose work was refused. Nobody tells a schedule's next run to undo such work, so that does not get it.
-func forgetRefused(j Record) Record {
+// ForgetRefused is for a job whose work was refused. Nobody tells a schedule's next run to undo such work, so that does not get it.
+func ForgetRefused(j Record) Record {
 	if proposesOnSchedule(j) && !j.Checkpoint.Saved.IsZero() {
 		j.Checkpoint.Saved = time.Time{}
 		j.Checkpoint.Skipped = "it could make the schedule's next run fail too"

@@ -172,7 +172,7 @@ func TestOnlyAScheduleForgetsRefusedWork(t *testing.T) {
 		"exited with an error":   {exit(1), false},
 		"lost before its push":   {func(j job.Record) job.Record { return job.Redo(j, "its host is lost", now) }, false},
 		"refused in the sandbox": {exit(0), true},
-		"refused by the holder":  {func(j job.Record) job.Record { return job.Proposed(j, "a protected path", now) }, true},
+		"the forge was down":     {func(j job.Record) job.Record { return job.Proposed(j, "it has failed for 24 hours", now) }, false},
 	} {
 		for _, schedule := range []string{"", "nightly"} {
 			j := failedRun("run", now)

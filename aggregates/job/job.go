@@ -153,7 +153,7 @@ func Finish(j Record, e Exit, now time.Time) Record {
 
 	j.Outcome, j.ExitCode, j.Result, j.Why = e.Outcome, e.Code, Text(e.Result), events.Shorten(e.Why, maxWhy)
 	if e.Code != nil && *e.Code == 0 { // so it is the work that has failed, and not the command
-		j = forgetRefused(j)
+		j = ForgetRefused(j)
 	}
 
 	return Ready(ReleaseSandbox(sayKept(j)), now)

@@ -45,10 +45,6 @@ func AskAfterPush(j Record, mailEnd uint64, now time.Time) Record {
 
 // Proposed is Published for a proposal, whose reply is not posted on its pull request.
 func Proposed(j Record, declined string, now time.Time) Record {
-	if declined != "" {
-		j = forgetRefused(j)
-	}
-
 	j = Published(j, declined, now)
 	j.Asked = false
 

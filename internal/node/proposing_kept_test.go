@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/gitmirror/mirrortest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
@@ -111,6 +112,22 @@ func TestASchedulesNextRunStartsFromTheFailedOne(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestASchedulesNextRunGetsNoRefusedWork(t *testing.T) {
+	atKeepingDesk(t, func(t *testing.T, d *keepingDesk) {
+		d.revise("poll: 5s", "poll: 5s, propose: true")
+		d.cancel()
+		d.runNightly("1")
+		d.save(1, earlyWork)
+		d.failAt(mirrortest.Stage, &job.DeclinedError{Why: "a protected path"})
+		d.fix()
+		d.expectReply(firstIssue, "a protected path. The newest work is not kept")
+
+		if got := d.runNightly("2"); got != "" {
+			t.Errorf("the next run got %q", got)
+		}
+	})
 }
 
 func TestTheNextProposalStartsFromOneThatHadPushed(t *testing.T) {

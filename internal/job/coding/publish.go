@@ -88,11 +88,11 @@ func (l *Launcher) publish(ctx context.Context, j job.Record) error {
 		why = "it has failed for 24 hours: " + err.Error()
 	}
 
-	return p.end(ctx, url, why)
+	return p.end(ctx, url, why, final)
 }
 
-// end records the end of the publishing. declined says why it was cut short, and is "" if it was not.
-func (p *publisher) end(ctx context.Context, url, declined string) error {
+// end records the end of the publishing. declined says why it was cut short, and is "" if it was not. refused is false after an outage.
+func (p *publisher) end(ctx context.Context, url, declined string, refused bool) error {
 	if declined == "" && job.PushesBeforeAsking(p.j) {
 		mailEnd, err := p.reader().MailEnd(ctx) // nobody has seen the question yet, so no earlier mail answers it
 		if err != nil {
@@ -113,6 +113,9 @@ func (p *publisher) end(ctx context.Context, url, declined string) error {
 	}
 
 	return p.record(ctx, func(j *job.Record) {
+		if refused {
+			*j = job.ForgetRefused(*j)
+		}
 		j.Push.PullRequest = url
 		*j = published(*j, declined, utcNow())
 	})
