@@ -124,7 +124,7 @@ func Predecessor(jobs []*Record, j Record, repository, ref string) (last Record,
 		sameCustomer := other.Sender == j.Sender && other.Baggage.Party == j.Baggage.Party
 		sameIssue := other.Conversation == j.Conversation && other.Push.Ref == ref
 		sameProposals := IsProposal(j) && IsProposal(*other) && sameCustomer && sameSeries(*other, j)
-		if (sameIssue || sameProposals) && repositoryOf(*other) == repository && other.Created.After(last.Created) {
+		if (sameIssue || sameProposals) && RepositoryURL(other.Spec) == repository && other.Created.After(last.Created) {
 			last = *other
 		}
 	}
@@ -132,12 +132,13 @@ func Predecessor(jobs []*Record, j Record, repository, ref string) (last Record,
 	return last, KeepsCheckpoint(last)
 }
 
-func repositoryOf(j Record) string {
-	if j.Spec == nil || j.Spec.Repository == nil {
+// RepositoryURL returns "" if there is no sandbox, or if it has no repository.
+func RepositoryURL(spec *events.SandboxSpec) string {
+	if spec == nil || spec.Repository == nil {
 		return ""
 	}
 
-	return j.Spec.Repository.URL
+	return spec.Repository.URL
 }
 
 // sameSeries reports whether two jobs have the same schedule or none, and one conversation. If a schedule names no conversation,

@@ -354,7 +354,7 @@ func Expired(jobs []*Record, now time.Time) (keys []string) {
 		switch {
 		case !KeepsCheckpoint(*j):
 		case proposesOnSchedule(*j): // it may run each minute, so only its last run stays
-			last, _ := Predecessor(ended, *j, repositoryOf(*j), j.Push.Ref)
+			last, _ := Predecessor(ended, *j, RepositoryURL(j.Spec), j.Push.Ref)
 			lastRuns[last.Key] = true
 		default:
 			keeping[j.Conversation] = true

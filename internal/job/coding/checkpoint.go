@@ -92,7 +92,7 @@ func (l *Launcher) withdrawCheckpoint(ctx context.Context, j job.Record) {
 
 // DropCheckpoint erases the checkpoint of a job that has ended. Its group stays, so that a late write expires with it.
 func (d *Deps) DropCheckpoint(ctx context.Context, j job.Record) error {
-	if d.Blobs == nil || repositoryURL(j.Spec) == "" {
+	if d.Blobs == nil || job.RepositoryURL(j.Spec) == "" {
 		return nil
 	}
 

@@ -37,7 +37,7 @@ func refuseSpec(j job.Record, spec *events.SandboxSpec) string {
 	case j.Sandbox.Launch > 0 && (!slices.Equal(spec.Provider, j.Spec.Provider) || !maps.Equal(spec.ProviderEnv, j.Spec.ProviderEnv)):
 		// A record has one spec, and the earlier sandboxes have to be stopped where they are.
 		return "the role's sandbox has another provider now; run it anew"
-	case j.Spec != nil && j.Spec.Repository != nil && repositoryURL(spec) != repositoryURL(j.Spec):
+	case j.Spec != nil && j.Spec.Repository != nil && job.RepositoryURL(spec) != job.RepositoryURL(j.Spec):
 		return "the role no longer has this repository"
 	}
 
@@ -46,7 +46,7 @@ func refuseSpec(j job.Record, spec *events.SandboxSpec) string {
 
 // sameFiles reports whether a launch under one spec can go on in the directory of a launch under the other.
 func sameFiles(a, b *events.SandboxSpec) bool {
-	return slices.Equal(a.Command, b.Command) && a.User == b.User && repositoryURL(a) == repositoryURL(b)
+	return slices.Equal(a.Command, b.Command) && a.User == b.User && job.RepositoryURL(a) == job.RepositoryURL(b)
 }
 
 // reusable reports whether the sandbox of the last launch of j is still there, and fits a spec.

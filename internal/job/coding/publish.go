@@ -174,7 +174,7 @@ func (p *publisher) try(ctx context.Context) (url string, _ error) {
 	switch {
 	case !known: // the job waits for the seat's return or retirement
 		return "", fmt.Errorf("the company has no seat %q any more", p.handle())
-	case repositoryURL(role.Sandbox) != repositoryURL(p.j.Spec):
+	case job.RepositoryURL(role.Sandbox) != job.RepositoryURL(p.j.Spec):
 		return "", &job.DeclinedError{Why: "the role no longer has this repository"}
 	}
 	p.repo = *role.Sandbox.Repository
@@ -192,14 +192,6 @@ func (p *publisher) try(ctx context.Context) (url string, _ error) {
 	}
 
 	return p.Repositories.Issues.Propose(ctx, p.repo, p.j, p.fence)
-}
-
-func repositoryURL(spec *events.SandboxSpec) string {
-	if spec == nil || spec.Repository == nil {
-		return ""
-	}
-
-	return spec.Repository.URL
 }
 
 // updateBranch returns nil once the branch has the launch's commits, or if there are none.
