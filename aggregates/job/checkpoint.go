@@ -104,12 +104,11 @@ func sayKept(j Record) Record {
 		say("The newest work is not kept, because " + j.Checkpoint.Skipped)
 	}
 	if KeepsCheckpoint(j) {
-		next := "The next run in this conversation"
+		next := "The next run in this conversation starts from it, unless "
 		if proposesOnSchedule(j) {
-			next = "The schedule's next run"
+			next = "The schedule's next run starts from it, unless a later run has already begun, or "
 		}
-		say("The saved work is kept for seven days. " + next + " starts from it, " +
-			"unless somebody has changed the branch or rewritten its base")
+		say("The saved work is kept for seven days. " + next + "somebody has changed the branch or rewritten its base")
 	}
 
 	return j

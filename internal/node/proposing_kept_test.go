@@ -99,7 +99,7 @@ func TestASchedulesNextRunStartsFromTheFailedOne(t *testing.T) {
 				d.runNightly("1")
 				d.save(1, earlyWork)
 				d.fail()
-				d.expectReply(firstIssue, "The schedule's next run starts from it")
+				d.expectReply(firstIssue, "The schedule's next run starts from it, unless a later run has already begun")
 				failed := d.job(firstIssue)
 
 				d.runNightly("2")
