@@ -17,6 +17,7 @@ const (
 	AfreshMoved     = "its branch has moved since its checkpoint"
 	AfreshRefused   = "its work could not be pushed, and the base branch has moved since"
 	AfreshStartLost = "the base branch no longer has the commit from which its work started"
+	AfreshLevel     = "the work of the schedule's last run is in another conversation, and handing it on needs feature level 7"
 )
 
 // A Checkpoint is the content of the one blob that has a job's saved work.
@@ -69,7 +70,7 @@ func mayBeContinued(j Record) bool {
 
 // isDeadEnd reports whether j is a proposal whose work no later one may start from.
 func isDeadEnd(j Record) bool {
-	suspect := proposesOnSchedule(j) && j.Checkpoint.Inherited               // that work may be why it has failed, and would then fail every run
+	suspect := proposesOnSchedule(j) && j.Checkpoint.Inherited                // that work may be why it has failed, and would then fail every run
 	startUnknown := IsProposal(j) && j.Push.Old != "" && branchStart(j) == "" // older releases did not record it
 
 	return suspect || startUnknown

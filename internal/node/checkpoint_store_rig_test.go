@@ -40,7 +40,7 @@ type keepingDesk struct {
 	stall atomic.Pointer[chan struct{}]
 }
 
-func atKeepingDesk(t *testing.T, test func(*testing.T, *keepingDesk)) {
+func atKeepingDesk(t *testing.T, test func(*testing.T, *keepingDesk), beforeStart ...func(*testing.T, *node.Given)) {
 	t.Helper()
 	t.Parallel()
 	secrets := t.TempDir()
@@ -52,6 +52,9 @@ func atKeepingDesk(t *testing.T, test func(*testing.T, *keepingDesk)) {
 		d := &keepingDesk{publishingDesk: &publishingDesk{hub: forgetest.NewGitHub(t), hooks: map[string]gitHook{}, steps: map[string]int{}}}
 		d.base.Store(mirrortest.Base)
 		d.placingDesk = newPlacingDesk(t, keepingDoc, func(g *node.Given) {
+			for _, prepare := range beforeStart {
+				prepare(t, g)
+			}
 			g.Secrets.Dir = secrets
 			g.ForgeTransport = anyForge{d.hub}
 			g.Git = movingBase{mirrortest.Git{Remote: &d.remote, Around: d.git}, &d.base}

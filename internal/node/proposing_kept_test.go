@@ -2,13 +2,20 @@ package node_test
 
 import (
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
+	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/job/gitmirror/mirrortest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 // propose starts a job for some mail, and returns the work that its launch gets. The rig then calls that job the first issue's.
@@ -112,6 +119,35 @@ func TestASchedulesNextRunStartsFromTheFailedOne(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A holder of 0.6.0 would drop Checkpoint.From, without which an erasure misses the next run.
+func TestWorkStaysInItsConversationBelowLevelSeven(t *testing.T) {
+	var founded sync.Once
+	atLevelSix := func(t *testing.T, g *node.Given) {
+		t.Helper()
+		founded.Do(func() {
+			leveltest.Found(t, g.Store, level.Six)
+			_, next, err := roster.Pack("company.yaml", []byte(keepingDoc))
+			if err == nil {
+				_, err = commands.New(broker.NewLog(g.Store), g.Store.Subjects(), "op:00000000").Apply(t.Context(), next)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+
+	atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
+		d.revise("poll: 5s", "poll: 5s, propose: true")
+		d.cancel()
+		d.runNightly("1")
+		d.save(1, earlyWork)
+		d.fail()
+
+		d.runNightly("2")
+		d.expectRetry(d.current(), "main", "", job.AfreshLevel)
+	}, atLevelSix)
 }
 
 func TestASchedulesNextRunGetsNoRefusedWork(t *testing.T) {

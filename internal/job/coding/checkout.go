@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 )
 
 // After the forge has failed for a job, the seat asks it nothing for skipFor, and nothing about that job for skipIssueFor.
@@ -138,6 +139,9 @@ func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.Sa
 	}
 	if p.Blobs == nil || !saved || p.seat.Erasing(from.Baggage.Chain) {
 		return nil
+	}
+	if from.Conversation != j.Conversation && p.Shell.Level() < level.Seven { // a holder of 0.6.0 would drop From, which an erasure needs
+		return p.recordCheckpoint(j, func(r *events.JobCheckpoint) { r.Afresh = job.AfreshLevel })
 	}
 
 	next, err := p.handOver(ctx, from, j, spec, c.JobPush)
