@@ -61,7 +61,7 @@ func (w Wording) replaces(r, p Past) bool {
 	return r.hasResult() && r.At.After(p.At) && (w.covers(r, p) || w.covers(p, r))
 }
 
-// nearest returns the open calls from which call differs in the fewest arguments, the likeliest first.
+// nearest returns the open calls that call may repeat, the likeliest first.
 func (w Wording) nearest(open []Past, call Past) (all []distance) {
 	// A call whose arguments are gone is far from every call, so it would never be chosen before a result that is taken.
 	someUnseen := slices.ContainsFunc(open, func(p Past) bool { return p.Args == nil })
@@ -82,7 +82,7 @@ func (w Wording) nearest(open []Past, call Past) (all []distance) {
 		return sharedWords(e.Past, call) - sharedWords(d.Past, call)
 	})
 
-	return slices.DeleteFunc(slices.Clone(all), func(d distance) bool { return d.arguments > all[0].arguments })
+	return all
 }
 
 // inDoubt reports whether nothing but free words says that call repeats one of these calls, and not another.
@@ -97,7 +97,7 @@ func (w Wording) inDoubt(calls []Past, call Past) bool {
 type Question struct {
 	Args    json.RawMessage // of the call to approve or deny
 	Repeats Past            // the open call that a denial means, or zero
-	Guessed bool            // another is as near, so a denial does not show that this one was made
+	Guessed bool            // it may mean another too, so a denial does not show that this one was made
 }
 
 // Question returns what to ask about a call that may repeat one of open. That is the call itself, until a denial has shown that
@@ -112,8 +112,9 @@ func (w Wording) Question(open []Past, call Past) Question {
 	guessed := len(near) > 1 && first.Args != nil && first.Same != SameCall(call.Tool, call.Args)
 	for i, d := range near {
 		// A later call may have taken its place in other words, and the person would find that one made.
-		overtaken := i > 0 && slices.ContainsFunc(near, func(e distance) bool { return e.hasResult() && e.At.After(d.At) })
-		unsettled := !d.hasResult() && d.Args != nil && !overtaken
+		overtaken := slices.ContainsFunc(near, func(e distance) bool { return e.hasResult() && e.At.After(d.At) })
+		likely := i == 0 || (d.arguments == near[0].arguments && !overtaken)
+		unsettled := !d.hasResult() && d.Args != nil && likely
 		if guessed && unsettled && len(w[call.Tool]) > 0 {
 			return Question{Args: d.Args, Repeats: d.Past}
 		}

@@ -243,6 +243,22 @@ func TestADenialLeavesNoResultOver(t *testing.T) {
 	}
 }
 
+// The call has moved to the line and the slot of another, which was never made.
+func TestADenialConfirmsNoCallByItsPlace(t *testing.T) {
+	w := &work{made: map[string]int{}}
+	w.reword = func(string) string {
+		return fmt.Sprintf(`{"order":%%[1]q,"line":%d,"slot":%[1]d}`, min(w.now, 2))
+	}
+	w.crash("a b-")
+
+	for runs := 0; w.run(t, "ab") == "" && runs < 30; {
+		runs++
+	}
+	if w.made["a"] != 1 || w.made["b"] != 1 {
+		t.Errorf("it has made %v", w.made)
+	}
+}
+
 // Only free words tell these calls apart, so no result can be handed out with certainty.
 func TestAGuessHandsOutNoResult(t *testing.T) {
 	w := &work{format: `{"memo":"pay %[1]s"}`, made: map[string]int{}}

@@ -193,6 +193,11 @@ func (a *attempt) restoreJoiners(ctx context.Context, j job.Record) error {
 // madeBefore warns whoever decides if this work has made the requested call without approval, or may have, perhaps in
 // other words.
 func (a *attempt) madeBefore(name string, e turn.TurnEnd) string {
+	open := slices.DeleteFunc(a.withoutOthers(a.doubt.Open), isLost)
+	if a.runsAgain(e) && len(open) > 1 { // one of them may have been made in place of this call
+		return approval.MayRepeat(open)
+	}
+
 	calls, same := slices.Concat(a.turn.Before, e.Calls), tool.SameCall(name, json.RawMessage(a.text))
 	if r := a.turn.Resume; r != nil {
 		calls = slices.Concat(r.Calls, calls)
@@ -208,7 +213,7 @@ func (a *attempt) madeBefore(name string, e turn.TurnEnd) string {
 		}
 	}
 
-	if open := slices.DeleteFunc(a.withoutOthers(a.doubt.Open), isLost); len(open) > 0 {
+	if len(open) > 0 {
 		return approval.MayRepeat(open)
 	}
 

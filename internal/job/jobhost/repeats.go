@@ -138,6 +138,8 @@ func reopen(r jobstore.Repeats, j job.Record, args, value json.RawMessage) (_ to
 		return r.Wording, append(open, decided)
 	case j.Outcome == events.JobUnknown:
 		decided.Outcome = events.CallUnknown
+	case j.Outcome == events.JobFailed && j.Approved && r.Rerun != nil: // the approval has still shown that the earlier call was not made
+		return r.Wording, slices.DeleteFunc(open, func(p tool.Past) bool { return p.Same == r.Requested && p.Outcome == events.CallUnknown })
 	case j.Outcome != events.JobMade:
 		return r.Wording, open
 	}

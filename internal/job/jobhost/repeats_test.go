@@ -3,6 +3,7 @@ package jobhost_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -86,6 +87,48 @@ func TestAProgramKeepsItsWorkOverTwoDecisions(t *testing.T) {
 		r.wantResume(id)
 		if results := r.lastTurn().Resume.Results; len(results) > 0 {
 			r.t.Errorf("it is reminded of %d results that it has never read", len(results))
+		}
+	})
+}
+
+// The first denial could mean either payment. The person is then asked about the second in its first words, and sees the other too.
+// She approves it, but the shop refuses, so only the program's own call is left to ask about.
+func TestAnUnknownOutcomeIsSettledInItsOwnArguments(t *testing.T) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		var tried atomic.Int64
+		r.tools = []tool.Tool{tool.New("pay", "Pays.", true, func(ctx context.Context, _ tool.Call, _ instalment) (any, error) {
+			switch tried.Add(1) {
+			case 1:
+				return "paid", nil
+			case 2:
+				<-ctx.Done()
+				return nil, ctx.Err()
+			}
+
+			return nil, tool.Refuse("pay", "the till is closed")
+		})}
+		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
+			if err := makeCall(ctx, calls, fmt.Sprintf(`pay {"part":"order 41 at %d"}`, req.Attempt)); err != nil {
+				return err
+			}
+
+			return makeCall(ctx, calls, fmt.Sprintf(`pay {"part":"order 42 at %d"}`, req.Attempt))
+		})
+		r.takeOver()
+		r.ask("q1")
+		r.until("the second payment is under way", func() bool { return tried.Load() == 2 })
+		r.takeOver()
+
+		id := r.jobAfter("q1")
+		r.must(r.decide(id, job.Deny))
+		id = r.jobAfter(job.FinishedID(id))
+		if j := r.job(id); string(j.Args.Bytes) != `{"part":"order 42 at 1"}` || !strings.Contains(j.Why, "order 41 at 1") {
+			r.t.Fatalf("the second question is about %s: %s", j.Args.Bytes, j.Why)
+		}
+
+		r.must(r.decide(id, job.Approve))
+		if j := r.job(r.jobAfter(job.FinishedID(id))); string(j.Args.Bytes) != `{"part":"order 42 at 4"}` || tried.Load() != 3 {
+			r.t.Errorf("after %d tries, the third question is about %s", tried.Load(), j.Args.Bytes)
 		}
 	})
 }
