@@ -122,7 +122,7 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 // The caller holds mu.
 func (e *Earlier) answer(t Tool, p Past, args json.RawMessage) Match {
 	call := Past{Tool: t.Name, Args: args}
-	if p.Same != SameCall(t.Name, args) && e.wording.inDoubt(e.fitting(slices.Concat(e.replayed, e.left), call), call) {
+	if p.Same != SameCall(t.Name, args) && e.wording.inDoubt(p, e.fitting(slices.Concat(e.replayed, e.left), call), call) {
 		p.Value = nil
 	}
 

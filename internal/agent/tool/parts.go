@@ -55,9 +55,9 @@ func argumentsOf(p Past) map[string]argument {
 	return all
 }
 
-// differences returns the parts of p that call does not have, and counts the numbers that it has. In another text, a number
+// differences returns the parts of p that call does not have, and the numbers that it has. In another text, a number
 // may stand anywhere.
-func differences(p, call Past) (parts []Part, keptNumbers int) {
+func differences(p, call Past) (parts []Part, keptNumbers []string) {
 	was, is := argumentsOf(p), argumentsOf(call)
 	names := maps.Clone(was)
 	maps.Copy(names, is)
@@ -75,7 +75,7 @@ func differences(p, call Past) (parts []Part, keptNumbers int) {
 			}
 
 			if kept {
-				keptNumbers++
+				keptNumbers = append(keptNumbers, number)
 			} else {
 				parts = append(parts, old.parts[i])
 			}

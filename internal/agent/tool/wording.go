@@ -19,11 +19,11 @@ const whyConfirmed = "A person has confirmed that this call was made."
 // A distance says how far a call is from an earlier one.
 type distance struct {
 	Past
-	beyond    []Part // the differences that are not wording
-	arguments int    // that have such a difference, unless their text is written anew each time
-	kept      int    // its numbers that the call has too
-	lacking   int    // its other numbers
-	reworded  bool   // the text around the numbers differs
+	beyond    []Part   // the differences that are not wording
+	arguments int      // that have such a difference, unless their text is written anew each time
+	kept      []string // its numbers that the call has too
+	lacking   int      // its other numbers
+	reworded  bool     // the text around the numbers differs
 }
 
 func (w Wording) distance(p, call Past) distance {
@@ -50,6 +50,14 @@ func (w Wording) distance(p, call Past) distance {
 	return d
 }
 
+// overtakes reports whether d is of a later call than e, has a result, and shares with the new call all the numbers that e does.
+func (d distance) overtakes(e distance) bool {
+	lacks := func(number string) bool { return !slices.Contains(d.kept, number) }
+	asNear := d.arguments <= e.arguments && len(e.kept) > 0 && !slices.ContainsFunc(e.kept, lacks)
+
+	return d.hasResult() && d.At.After(e.At) && asNear
+}
+
 // covers reports whether call is p in other words.
 func (w Wording) covers(p, call Past) bool {
 	return p.Tool == call.Tool && len(w[p.Tool]) > 0 && p.Args != nil && len(w.distance(p, call).beyond) == 0
@@ -67,15 +75,19 @@ func (w Wording) nearest(open []Past, call Past) (all []distance) {
 	someUnseen := slices.ContainsFunc(open, func(p Past) bool { return p.Args == nil })
 	for _, p := range open {
 		taken := p.lent && someUnseen && !w.covers(p, call)
-		replaced := !p.hasResult() && slices.ContainsFunc(open, func(r Past) bool { return w.replaces(r, p) })
-		if p.Resembles == nil && !taken && !replaced {
+		if p.Resembles == nil && !taken {
 			all = append(all, w.distance(p, call))
 		}
 	}
 
+	// A later call may have taken the place of one without a result. A person would then find that one made.
+	all = slices.DeleteFunc(slices.Clone(all), func(d distance) bool {
+		return !d.hasResult() && slices.ContainsFunc(all, func(e distance) bool { return e.overtakes(d) || w.replaces(e.Past, d.Past) })
+	})
+
 	unseen := func(d distance) int { return 1 - min(len(d.Args), 1) }
 	slices.SortStableFunc(all, func(d, e distance) int {
-		if order := cmp.Or(d.arguments-e.arguments, unseen(d)-unseen(e), e.kept-d.kept, d.lacking-e.lacking); order != 0 {
+		if order := cmp.Or(d.arguments-e.arguments, unseen(d)-unseen(e), len(e.kept)-len(d.kept), d.lacking-e.lacking); order != 0 {
 			return order
 		}
 
@@ -85,12 +97,10 @@ func (w Wording) nearest(open []Past, call Past) (all []distance) {
 	return all
 }
 
-// inDoubt reports whether nothing but free words says that call repeats one of these calls, and not another.
-func (w Wording) inDoubt(calls []Past, call Past) bool {
-	near := w.nearest(calls, call)
-	alike := func(d distance) bool { return d.Same != near[0].Same && d.kept == near[0].kept }
-
-	return len(near) > 0 && near[0].reworded && slices.ContainsFunc(near, alike)
+// inDoubt reports whether nothing but free words says that call repeats p, and not another of these calls.
+func (w Wording) inDoubt(p Past, calls []Past, call Past) bool {
+	d := w.distance(p, call)
+	return d.reworded && slices.ContainsFunc(calls, func(q Past) bool { return q.Same != p.Same && len(w.distance(q, call).kept) >= len(d.kept) })
 }
 
 // A Question is what a person is asked about a program's call.
@@ -111,9 +121,8 @@ func (w Wording) Question(open []Past, call Past) Question {
 	first := near[0].Past
 	guessed := len(near) > 1 && first.Args != nil && first.Same != SameCall(call.Tool, call.Args)
 	for i, d := range near {
-		// A later call may have taken its place in other words, and the person would find that one made.
-		overtaken := slices.ContainsFunc(near, func(e distance) bool { return e.hasResult() && e.At.After(d.At) })
-		likely := i == 0 || (d.arguments == near[0].arguments && !overtaken)
+		newest := !slices.ContainsFunc(near, func(e distance) bool { return e.hasResult() && e.At.After(d.At) })
+		likely := i == 0 || (newest && d.arguments == near[0].arguments)
 		unsettled := !d.hasResult() && d.Args != nil && likely
 		if guessed && unsettled && len(w[call.Tool]) > 0 {
 			return Question{Args: d.Args, Repeats: d.Past}

@@ -259,16 +259,47 @@ func TestADenialConfirmsNoCallByItsPlace(t *testing.T) {
 	}
 }
 
+// A person who looked for the first words would not find them, and would approve a second payment.
+func TestNobodyIsAskedAboutACallThatAnApprovedOneHasReplaced(t *testing.T) {
+	w := &work{format: `{"order":"4%s","memo":"so sorry, at %d"}`, made: map[string]int{}}
+	w.crash("a-")
+	w.format = `{"order":"4%s","memo":"at %d, 5 days late, as we have agreed"}`
+	w.crash("a")
+	w.format = `{"order":"4%s","memo":"so sorry, at %d"}`
+
+	call := w.call("a")
+	if q := (tool.Wording{"pay": {{Argument: "memo"}}}).Question(w.calls, call); !bytes.Equal(q.Args, call.Args) || !q.Repeats.Is(w.calls[1]) {
+		t.Errorf("the question is about %s, as a repeat of %s", q.Args, q.Repeats.Args)
+	}
+}
+
+// Otherwise a denial would add a result to the one that the call already has.
+func TestADenialMeansACallWithAResultWhereItCan(t *testing.T) {
+	w := &work{format: `{"memo":"pay %s at %d"}`, made: map[string]int{}}
+	w.crash("a")
+	lost := tool.Past{Tool: "pay", Outcome: events.CallMade}
+	if q := w.wording.Question([]tool.Past{lost, w.calls[0]}, w.call("a")); !q.Repeats.Is(w.calls[0]) {
+		t.Errorf("beside a call without arguments, it means %+v", q.Repeats)
+	}
+
+	w.wording = tool.Wording{"pay": {{Argument: "memo"}, timeInMemo}}
+	earlier := tool.NewEarlier(tool.Run{}, w.calls, w.wording)
+	earlier.Take(t.Context(), payTool, w.call("b").Args)
+	call := tool.Past{Tool: "pay", Args: []byte(`{"memo":"pay a","urgent":true}`)}
+	if q := w.wording.Question(earlier.Take(t.Context(), payTool, call.Args).Open, call); !q.Repeats.Is(w.calls[0]) {
+		t.Errorf("once another call has taken the result, it means %+v", q.Repeats)
+	}
+}
+
 // Only free words tell these calls apart, so no result can be handed out with certainty.
 func TestAGuessHandsOutNoResult(t *testing.T) {
 	w := &work{format: `{"memo":"pay %[1]s"}`, made: map[string]int{}}
 	w.crash("a b")
-	w.format = `{"memo":"give %[1]s the money"}`
 
 	earlier := tool.NewEarlier(tool.Run{}, w.calls, tool.Wording{"pay": {{Argument: "memo"}}})
-	for _, deed := range []string{"b", "a"} {
-		if m := earlier.Take(t.Context(), payTool, w.call(deed).Args); !m.Confirmed {
-			t.Errorf("the call for %s gets %s", deed, verdict(m))
+	for _, args := range []string{`{"memo":"pay the money, as for b, to A"}`, `{"memo":"pay b"}`} { // the first takes the second's record
+		if m := earlier.Take(t.Context(), payTool, []byte(args)); !m.Confirmed {
+			t.Errorf("the call %s gets %s", args, verdict(m))
 		}
 	}
 }

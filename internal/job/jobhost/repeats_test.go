@@ -3,12 +3,14 @@ package jobhost_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 )
@@ -91,29 +93,46 @@ func TestAProgramKeepsItsWorkOverTwoDecisions(t *testing.T) {
 	})
 }
 
+// payTwoOrders has a program pay for the sender of its last mail, with its attempt as the time. Later attempts take the orders in
+// reverse. The second payment hangs until its node dies, and the shop refuses all further ones.
+func (r *rig) payTwoOrders() (tried *atomic.Int64) {
+	tried = new(atomic.Int64)
+	r.tools = []tool.Tool{tool.New("pay", "Pays.", true, func(ctx context.Context, _ tool.Call, _ instalment) (any, error) {
+		switch tried.Add(1) {
+		case 1:
+			return "paid", nil
+		case 2:
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}
+
+		return nil, tool.Refuse("pay", "the till is closed")
+	})}
+
+	r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
+		orders := []int{41, 42}
+		if tried.Load() > 0 {
+			slices.Reverse(orders)
+		}
+
+		for _, order := range orders {
+			sender := req.Events[len(req.Events)-1].Sender
+			if err := makeCall(ctx, calls, fmt.Sprintf(`pay {"part":"%s %d at %d"}`, sender, order, req.Attempt)); err != nil {
+				return err
+			}
+		}
+
+		return nil
+	})
+
+	return tried
+}
+
 // The first denial could mean either payment. The person is then asked about the second in its first words, and sees the other too.
 // She approves it, but the shop refuses, so only the program's own call is left to ask about.
 func TestAnUnknownOutcomeIsSettledInItsOwnArguments(t *testing.T) {
 	withRig(t, 15*time.Second, func(r *rig) {
-		var tried atomic.Int64
-		r.tools = []tool.Tool{tool.New("pay", "Pays.", true, func(ctx context.Context, _ tool.Call, _ instalment) (any, error) {
-			switch tried.Add(1) {
-			case 1:
-				return "paid", nil
-			case 2:
-				<-ctx.Done()
-				return nil, ctx.Err()
-			}
-
-			return nil, tool.Refuse("pay", "the till is closed")
-		})}
-		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
-			if err := makeCall(ctx, calls, fmt.Sprintf(`pay {"part":"order 41 at %d"}`, req.Attempt)); err != nil {
-				return err
-			}
-
-			return makeCall(ctx, calls, fmt.Sprintf(`pay {"part":"order 42 at %d"}`, req.Attempt))
-		})
+		tried := r.payTwoOrders()
 		r.takeOver()
 		r.ask("q1")
 		r.until("the second payment is under way", func() bool { return tried.Load() == 2 })
@@ -122,13 +141,43 @@ func TestAnUnknownOutcomeIsSettledInItsOwnArguments(t *testing.T) {
 		id := r.jobAfter("q1")
 		r.must(r.decide(id, job.Deny))
 		id = r.jobAfter(job.FinishedID(id))
-		if j := r.job(id); string(j.Args.Bytes) != `{"part":"order 42 at 1"}` || !strings.Contains(j.Why, "order 41 at 1") {
+		if j := r.job(id); !strings.Contains(string(j.Args.Bytes), "42 at 1") || !strings.Contains(j.Why, "41 at 1") {
 			r.t.Fatalf("the second question is about %s: %s", j.Args.Bytes, j.Why)
 		}
 
 		r.must(r.decide(id, job.Approve))
-		if j := r.job(r.jobAfter(job.FinishedID(id))); string(j.Args.Bytes) != `{"part":"order 42 at 4"}` || tried.Load() != 3 {
+		if j := r.job(r.jobAfter(job.FinishedID(id))); !strings.Contains(string(j.Args.Bytes), "42 at 4") || tried.Load() != 3 {
 			r.t.Errorf("after %d tries, the third question is about %s", tried.Load(), j.Args.Bytes)
+		}
+	})
+}
+
+// Ben's erasure would not find a copy of his calls in a job that has only Ann's mail.
+func TestNoQuestionShowsACallForAnotherCustomer(t *testing.T) {
+	withSharedRig(t, func(r *rig) {
+		tried := r.payTwoOrders()
+		r.post(events.Mail{ID: "q1", Source: "bank", Conversation: "c", Sender: "app:ann", Data: []byte("[]")})
+		r.post(events.Mail{ID: "q2", Source: "bank", Conversation: "c", Sender: "app:ben", Data: []byte("[]")})
+		r.takeOver()
+		r.until("the second payment is under way", func() bool { return tried.Load() == 2 })
+
+		r.node().kill()
+		done := events.TurnCompleted{
+			Handle: "dev", EventID: "q2", EventIDs: []string{"q2"}, WorkKey: "k", Epoch: 1, Owner: "older:0000000a", Outcome: events.OutcomeDone,
+		}
+		w, err := events.Encode(r.Subjects, events.Meta{ID: "q2", Source: done.Owner, Time: time.Now()}, done)
+		r.must(nil, err)
+		r.must(r.Conn.Stream(events.StreamWork).Append(t.Context(), w))
+		r.takeOver()
+
+		id := r.jobAfter("q1")
+		for range 2 {
+			j := r.job(id)
+			if kept := fmt.Sprintf("%s %s %s", j.Args.Bytes, j.Why, j.Context.Bytes); strings.Contains(kept, "app:ben") {
+				r.t.Fatalf("the job has %s", kept)
+			}
+			r.must(r.decide(id, job.Deny))
+			id = r.jobAfter(job.FinishedID(id))
 		}
 	})
 }

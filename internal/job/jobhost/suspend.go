@@ -86,7 +86,7 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 	case kind.Judged:
 		j.Why = a.madeBefore(j.Tool, e)
 		if a.runsAgain(e) && j.Tool != tool.NameAsk {
-			j.Why += ". Approve this call if it was not made. A denial tells the program that the call was made, and it runs again; `tenure job cancel` ends its work"
+			j.Why += ". Approve this call if it was not made, in these or in other words. A denial tells the program that the call was made, and it runs again; `tenure job cancel` ends its work"
 		}
 		j.Version = a.turn.About.Version()
 	}
