@@ -16,9 +16,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
-// withRemovedServer returns a cluster whose NATS has forgotten that n4 was removed, and the settings of n4 with its old
-// files. Only n1 knows of the removal.
-func withRemovedServer(t *testing.T) (*natstest.Brokers, server.Config) {
+// withRemovedServer returns a cluster whose NATS has forgotten that n4 was removed, and n4, which has come back with its old
+// files and votes. Only n1 knows of the removal.
+func withRemovedServer(t *testing.T) (*natstest.Brokers, server.Config, *server.Server) {
 	t.Helper()
 	b, store := markedFleet(t)
 	succeed(t, store.Close())
@@ -31,23 +31,32 @@ func withRemovedServer(t *testing.T) (*natstest.Brokers, server.Config) {
 	for i := range b.Len() {
 		awaitVoters(t, b.Server(i), 3, 3)
 	}
-	for i := range b.Len() {
-		b.Stop(i)
-	}
-	for i := range b.Len() {
-		b.Start(i)
-	}
-	awaitCurrent(t, b)
 
-	return b, cfg
+	// A server that reads the removal from its log again remembers it for five minutes. A restart usually compacts that log.
+	for range 3 {
+		for i := range b.Len() {
+			b.Stop(i)
+		}
+		for i := range b.Len() {
+			b.Start(i)
+		}
+		awaitCurrent(t, b)
+
+		fourth = startNewcomer(t, cfg)
+		if poll.For(t.Context(), enough/4, 50*time.Millisecond, func() error { return hasVoters(b.Server(0), 4, 4) }) == nil {
+			return b, cfg, fourth
+		}
+		fourth.Shutdown()
+	}
+	t.Fatal("NATS does not forget the removal")
+
+	return nil, cfg, nil
 }
 
 func TestRemovedServerLeavesAgain(t *testing.T) {
 	t.Parallel()
-	b, cfg := withRemovedServer(t)
+	b, cfg, fourth := withRemovedServer(t)
 	watch(t, b.Server(0))
-	fourth := startNewcomer(t, cfg)
-	awaitVoters(t, b.Server(0), 4, 4)
 
 	stop := watch(t, fourth)
 	ctx, cancel := context.WithTimeout(t.Context(), enough)
@@ -73,9 +82,7 @@ func TestRemovedServerLeavesAgain(t *testing.T) {
 // It stops before it has heard of its removal.
 func TestRemovedServerIsDismissed(t *testing.T) {
 	t.Parallel()
-	b, cfg := withRemovedServer(t)
-	fourth := startNewcomer(t, cfg)
-	awaitVoters(t, b.Server(0), 4, 4)
+	b, _, fourth := withRemovedServer(t)
 	fourth.Shutdown()
 
 	watch(t, b.Server(0))

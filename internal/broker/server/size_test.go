@@ -46,18 +46,21 @@ func startNewcomer(t *testing.T, cfg server.Config) *server.Server {
 
 func awaitVoters(t *testing.T, s *server.Server, voters, online int) {
 	t.Helper()
-	poll.UntilNil(t, enough, 50*time.Millisecond, "the voters", func() error {
-		members, err := s.Voters()
-		if err != nil {
-			return err
-		}
-		running := slices.DeleteFunc(slices.Clone(members), func(m server.Member) bool { return !m.Online })
-		if len(members) != voters || len(running) != online {
-			return fmt.Errorf("got %+v", members)
-		}
+	poll.UntilNil(t, enough, 50*time.Millisecond, "the voters", func() error { return hasVoters(s, voters, online) })
+}
 
-		return nil
-	})
+func hasVoters(s *server.Server, voters, online int) error {
+	members, err := s.Voters()
+	if err != nil {
+		return err
+	}
+
+	running := slices.DeleteFunc(slices.Clone(members), func(m server.Member) bool { return !m.Online })
+	if len(members) != voters || len(running) != online {
+		return fmt.Errorf("got %+v", members)
+	}
+
+	return nil
 }
 
 // markedFleet returns a fleet whose FLEET has a message, as each has once a node has started.
