@@ -3,10 +3,11 @@ package tool
 import (
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // A Part is one number in an argument, or the argument's text around its numbers. So the time in "order 42 at 12:05" can
@@ -21,7 +22,7 @@ type Part struct {
 const maxNumbers = 32
 
 // word keeps a UUID, a date with its time, and an amount in one piece. A word that has a digit counts as a number.
-var word = regexp.MustCompile(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|(?:\d{4}-\d\d-)?[[:alnum:]]+(?:[:.]\d+)*|\pL+`)
+var word = lazy.Regexp(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|(?:\d{4}-\d\d-)?[[:alnum:]]+(?:[:.]\d+)*|\pL+`)
 
 // An argument is a value, taken apart.
 type argument struct {

@@ -53,7 +53,8 @@ func (w Wording) distance(p, call Past) distance {
 // overtakes reports whether d is of a later call than e, has a result, and shares with the new call all the numbers that e does.
 func (d distance) overtakes(e distance) bool {
 	lacks := func(number string) bool { return !slices.Contains(d.kept, number) }
-	asNear := d.arguments <= e.arguments && len(e.kept) > 0 && !slices.ContainsFunc(e.kept, lacks)
+	otherText := slices.ContainsFunc(d.beyond, func(part Part) bool { return part.Number == 0 })
+	asNear := !otherText && d.arguments <= e.arguments && len(e.kept) > 0 && !slices.ContainsFunc(e.kept, lacks)
 
 	return d.hasResult() && d.At.After(e.At) && asNear
 }

@@ -109,7 +109,7 @@ func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 	for _, format := range []string{
 		apart, inOne,
 		`{"data":{"at":"2027-01-09T11:05:%02[2]d.5Z","order":"A-17%[1]s","trace":"%08[2]d-abcd-41d4-a716-446655440000"}}`,
-		`{"file":"invoice-4%s-2027%d.pdf"}`, `{"text":"订单4%s于12:%02d"}`,
+		`{"text":"pay %s 10 at 10%d"}`, `{"file":"invoice-4%s-2027%d.pdf"}`, `{"text":"订单4%s于12:%02d"}`,
 		`{"text":"[%[2]d] Refund order 4%[1]s with 12.50"}`,
 	} {
 		for _, first := range []string{"a", "a?", "a-", "a b", "a b?", "a b-"} {

@@ -176,7 +176,8 @@ func TestBackgroundShowsOnlyWhatTheReaderMaySee(t *testing.T) {
 func TestBackgroundListsARepeatedCallOnce(t *testing.T) {
 	paid := events.TurnStep{Kind: events.StepCall, Tool: "shop__refund", Input: []byte(`{}`), Outcome: "made", Output: []byte(`"paid"`)}
 	repeat := paid
-	repeat.Output, repeat.Replayed = []byte(`"paid, with a note"`), true
+	repeat.Output = []byte(`"paid, with a note"`)
+	repeat.Replayed = true
 
 	r := readerOf(jobs{}, ledger{turns: []projections.Completion{{EventID: "m"}}})
 	r.Who = identity.OfPerson("ada", identity.Read)

@@ -55,7 +55,7 @@ func TestARecordThatCannotBeReadRefusesNothing(t *testing.T) {
 		d := idowner.Digests{Attempts: func(context.Context, string, string) ([]steps.Attempt, error) { return nil, failure }}
 
 		got, err := d.AgainstRecord(t.Context(), mailid.Owner{Content: "c", Exact: true}, events.TurnCompleted{EventID: "m"})
-		if got != want || errors.Is(err, idowner.ErrOwnerUnread) != (want == mailid.Unknown) {
+		if errors.Is(err, idowner.ErrOwnerUnread) != (want == mailid.Unknown) || got != want {
 			t.Errorf("after %v the verdict is %v, with %v", failure, got, err)
 		}
 	}
