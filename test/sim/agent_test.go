@@ -263,6 +263,16 @@ func (e *ears) Handle(ctx context.Context, r slog.Record) error {
 		e.p.w.fault("%s took MAIL for swapped", e.p.Self)
 	case "mail_gone":
 		e.p.calledGone(r)
+	case "turn_trigger_skipped":
+		id := e.with["event"].String()
+		r.Attrs(func(a slog.Attr) bool {
+			removed := e.p.w.triggers.healed.Load() && events.ScheduleOf(id) != ""
+			if removed && a.Key == "why" && a.Value.String() == string(events.SkipOutdated) {
+				e.p.w.judge.Excuse(sim.Outdated, e.with["seat"].String(), id)
+			}
+
+			return true
+		})
 	case "completion_ledger_unread":
 		e.p.w.judge.Excuse(sim.Unread, e.with["seat"].String(), e.with["event"].String())
 	case "completion_unwritten", "turn_not_remembered":

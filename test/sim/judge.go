@@ -245,6 +245,7 @@ const (
 	Unwritten = "unwritten"
 	Unread    = "unread"
 	Forgotten = "forgotten"
+	Outdated  = "outdated" // its schedule was removed, so it is not tried again
 )
 
 // Look judges what was done since the last look; by now the judge has been told
@@ -428,7 +429,9 @@ func (j *Judge) Waiting() (n int) {
 func (j *Judge) settled(l letter) bool {
 	_, done := j.done[l]
 	_, parked := j.parked[l]
-	return done || parked || j.excused[Unwritten+" "+l.seat+" "+l.id]
+	mail := " " + l.seat + " " + l.id
+
+	return done || parked || j.excused[Unwritten+mail] || j.excused[Outdated+mail]
 }
 
 // clockOf prints a moment of the bubble, which begins at midnight.
