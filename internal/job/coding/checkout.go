@@ -22,6 +22,9 @@ const skipIssueFor = 3 * skipFor
 // awaitCheckpointFor is how long a retry waits for a store that fails, before it starts afresh.
 const awaitCheckpointFor = 10 * time.Minute
 
+// handOverTimeout bounds one try at a handover, behind which all of the seat's queued jobs wait.
+const handOverTimeout = 2 * time.Minute
+
 // forgeFailure is why and when the forge, or the store of checkpoints, has last failed.
 type forgeFailure struct {
 	why        string
@@ -169,6 +172,9 @@ func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.Sa
 
 // handOver makes the checkpoint of from that of the next launch of j, which would start afresh at now. It may be repeated.
 func (p *placer) handOver(ctx context.Context, from, j job.Record, spec *events.SandboxSpec, now events.JobPush) (job.Checkpoint, error) {
+	ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
+	defer cancel()
+
 	own, version, err := p.readCheckpoint(ctx, j)
 	if err != nil {
 		return job.Checkpoint{}, fmt.Errorf("%w: %w", errCheckpointUnread, err)
