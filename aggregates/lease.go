@@ -91,6 +91,8 @@ type ClaimLease struct {
 	DeadLocal string
 	// DeadOwners, unless nil, limits DeadLocal to the tenures of these processes.
 	DeadOwners *[]events.Incarnation
+	// Ended is the position of the proof that the state's Owner has ended (events.NodeEnded), or 0.
+	Ended uint64
 	// Saga names the handoff whose reservation for Owner the claim uses, or
 	// nothing. Such a claim counts in no pass (P2), so it fails if the
 	// reservation is over.
@@ -252,8 +254,8 @@ func (c ClaimLease) provesDead(s Lease) bool {
 }
 
 // decideClaim mints the next epoch, also for the same owner (L3): over a free
-// lease, over a lapsed one with the evidence for it (L6), or at boot over a
-// dead predecessor's (docs/design/leases.md).
+// lease, over a lapsed one with the evidence for it (L6), or over one whose
+// holder is proven dead, by its lock or its witness (docs/design/leases.md).
 func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 	claim := events.LeaseClaimed{
 		Lease: cmd.Lease, Epoch: max(s.Epoch+1, cmd.Floor), Owner: cmd.Owner, Preferred: cmd.Preferred,
@@ -270,6 +272,8 @@ func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 	switch {
 	case cmd.provesDead(s):
 		over.Local = true
+	case cmd.Ended != 0:
+		over.Ended = cmd.Ended
 	case events.Judge(ttl, cmd.Unseen, cmd.Known) == events.Lapsed:
 		over.Unseen = events.MillisOf(cmd.Unseen)
 	default:

@@ -50,7 +50,7 @@ func (s *Shell) ClaimEach(ctx context.Context, cs []Claiming, unseen Unseen) []C
 		i := of[k]
 		switch {
 		case r.Err == nil:
-			out[i].Tenure = Tenure{cs[i].Lease, s.self, asked[i].epoch, r.Seq, r.Seq, cs[i].Claim.Local, cs[i].Claim.ShortTTL}
+			out[i].Tenure = asked[i].tenure(cs[i].Claim, r.Seq)
 		case errors.Is(r.Err, events.ErrConflict):
 			again = append(again, i)
 		default:
@@ -69,7 +69,15 @@ func (s *Shell) ClaimEach(ctx context.Context, cs []Claiming, unseen Unseen) []C
 // asking is a claim that was decided and is not written yet.
 type asking struct {
 	write events.Write
-	epoch uint64
+	claim events.LeaseClaimed
+}
+
+// tenure is what the claim has begun once it is stored at seq.
+func (a asking) tenure(c Claim, seq uint64) Tenure {
+	return Tenure{
+		Lease: a.claim.Lease, Owner: a.claim.Owner, Epoch: a.claim.Epoch, Claimed: seq, Last: seq,
+		Local: c.Local, ShortTTL: c.ShortTTL, FormerEnded: a.claim.Over.Dead(),
+	}
 }
 
 // ask decides a claim on what the caller has seen, where that allows it, else on
@@ -94,9 +102,10 @@ func (s *Shell) ask(ctx context.Context, c Claiming, unseen Unseen) (asking, err
 
 func (s *Shell) claimWrite(ctx context.Context, l events.Lease, claimed events.Event, last uint64) (asking, error) {
 	m := s.meta()
-	m.Epoch = claimed.(events.LeaseClaimed).Epoch
+	claim := claimed.(events.LeaseClaimed)
+	m.Epoch = claim.Epoch
 	w, err := s.leaseWrite(ctx, l, m, claimed, last)
-	return asking{w, m.Epoch}, err
+	return asking{w, claim}, err
 }
 
 // atOnce runs do for 0 to n-1, several at once, and returns when all are done.

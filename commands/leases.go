@@ -24,6 +24,9 @@ type Tenure struct {
 	Local   string // as the claim has it, carried on every renewal
 	// ShortTTL is the tenure's TTL if that is shorter than the fleet's; otherwise 0. It never changes.
 	ShortTTL time.Duration
+	// FormerEnded says that the tenure was claimed over a holder that is proven dead, by its witness or its lock.
+	// It says nothing about the holders before that one, and what the dead one had sent may still arrive.
+	FormerEnded bool
 }
 
 // Claim is what the claimant brings to a lease, whichever it is.
@@ -38,6 +41,8 @@ type Claim struct {
 	Saga      string // handoff whose reservation the claim uses, else ""
 	// DeadOwners, unless nil, limits DeadLocal to the tenures of these processes.
 	DeadOwners *[]events.Incarnation
+	// Ends, unless nil, tells which holders are proven to have ended.
+	Ends Ends
 	// Seen, unless nil, is the lease as the caller's reader of the log has it: a
 	// hint, which the append checks. Of a lease that is free it spares the read.
 	Seen *aggregates.Lease
@@ -72,7 +77,7 @@ func (s *Shell) Claim(ctx context.Context, l events.Lease, c Claim, unseen Unsee
 		if err != nil {
 			return err
 		}
-		t = Tenure{l, s.self, a.epoch, r.Seq, r.Seq, c.Local, c.ShortTTL}
+		t = a.tenure(c, r.Seq)
 		return nil
 	})
 	return t, err
@@ -84,6 +89,9 @@ func (s *Shell) decideClaim(l events.Lease, c Claim, now aggregates.Lease, unsee
 		Local: c.Local, Node: c.Node, DeadLocal: c.DeadLocal, DeadOwners: c.DeadOwners, Saga: c.Saga, Floor: s.floor,
 	}
 	cmd.Unseen, cmd.Known = unseen(now.Last)
+	if c.Ends != nil && now.Status != aggregates.LeaseFree {
+		cmd.Ended = c.Ends(now.Owner)
+	}
 	decided, err := aggregates.DecideLease(now, cmd)
 	if err != nil {
 		return nil, err

@@ -139,6 +139,7 @@ func makeExamples() map[string]example {
 	addErasure(all)
 	addBlocks(all)
 	addRemovals(all)
+	addEndings(all)
 	addBackups(all)
 	addRetirements(all)
 	for _, l := range []events.Lease{events.SeatLease("dev-2"), events.NodeLease("node-1"), {Kind: events.KindWorker, ID: "retention"}} {

@@ -58,7 +58,12 @@ type Over struct {
 	// Local: the claimant holds the exclusive lock of the data directory that
 	// the tenure names, so its holder is dead.
 	Local bool `json:"local,omitempty"`
+	// Ended is the position of the NodeEnded that proves the holder dead, or 0.
+	Ended uint64 `json:"ended,omitempty"`
 }
+
+// Dead reports whether the claim rests on a proof that the holder is dead, and not on a lapse. o may be nil.
+func (o *Over) Dead() bool { return o != nil && (o.Local || o.Ended != 0) }
 
 // NodeFacts is what views keep of a node. Each claim or report replaces all of it: a fact that
 // the new event leaves out no longer holds.
@@ -82,6 +87,8 @@ type NodeFacts struct {
 	Answers bool `json:"answers,omitempty"`
 	// Level is the highest feature level that it supports; 0 means 1.
 	Level int `json:"level,omitempty"`
+	// Witness is the WitnessDigest of the secret that proves this process's end; "" if it has no witness.
+	Witness string `json:"witness,omitempty"`
 }
 
 // RoleSeats is the role of nodes that run seats.

@@ -57,6 +57,7 @@ var table = []row{
 	{"sender-blocked", 1, StreamFleet, atBlock, SenderBlocked{}},
 	{"sender-unblocked", 1, StreamFleet, atBlock, SenderUnblocked{}},
 	{"node-removed", 1, StreamFleet, atRemoval, NodeRemoved{}},
+	{"node-ended", 1, StreamFleet, atEnding, NodeEnded{}},
 
 	{"handoff-requested", 1, StreamFleet, atHandoff, HandoffRequested{}},
 	{"handoff-warmed", 1, StreamFleet, atHandoff, HandoffWarmed{}},

@@ -72,6 +72,8 @@ func applyFleetEvent(rows Rows, r events.Recorded) error {
 		return end(rows, r, e.Lease, e.Epoch, Ended{End: EndFenced, Reason: e.Reason, By: e.By})
 	case events.NodeReported:
 		return report(rows, e)
+	case events.NodeEnded:
+		return endProcess(rows, r, e)
 	case events.NodeRemoved:
 		return removeNode(rows, r, e)
 	case events.SeatEstablished:

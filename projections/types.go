@@ -133,7 +133,7 @@ func (s Seat) State() SeatState {
 }
 
 // Node is a node's presence. Holder.Owner is its incarnation; Holder is nil for a node that
-// left the fleet; its last facts stay. That a node died is known only by clocks, not from here.
+// left the fleet; its last facts stay. That a node died is known from Ends, or else only by clocks.
 type Node struct {
 	ID        string            `json:"id"`
 	Roles     []string          `json:"roles,omitempty"`
@@ -155,6 +155,9 @@ type Node struct {
 	Answers bool `json:"answers,omitempty"`
 	// Removed is nil unless an operator has removed the node. It may still hold leases until it ends, or they lapse.
 	Removed *Removal `json:"removed,omitempty"`
+	// Witness is as in events.NodeFacts. Ends has the node's newest processes that are proven to have ended, oldest first.
+	Witness string       `json:"witness,omitempty"`
+	Ends    []ProcessEnd `json:"ends,omitempty"`
 	Tenancy
 	SeatsHeld int `json:"-"` // seats whose tenure in force is an incarnation of this node
 }
@@ -169,7 +172,7 @@ type Removal struct {
 func (n Node) Facts() events.NodeFacts {
 	return events.NodeFacts{
 		Roles: n.Roles, Labels: n.Labels, Draining: n.Draining, Cordoned: n.Cordoned, Posture: n.Posture, Estate: n.Estate, Lagging: n.Lagging,
-		Withdrawn: n.Withdrawn, SeatsHeld: n.SeatsSaid, CompanyRevision: n.CompanyRevision, Level: n.Level,
+		Withdrawn: n.Withdrawn, SeatsHeld: n.SeatsSaid, CompanyRevision: n.CompanyRevision, Level: n.Level, Witness: n.Witness,
 	}
 }
 
@@ -178,6 +181,7 @@ func (n *Node) said(f events.NodeFacts) {
 	n.Draining, n.Cordoned, n.Withdrawn, n.Posture = f.Draining, f.Cordoned, f.Withdrawn, f.Posture
 	n.Estate, n.Lagging = f.Estate, f.Lagging
 	n.CompanyRevision, n.Level, n.Answers = f.CompanyRevision, f.Level, f.Answers
+	n.Witness = f.Witness
 }
 
 // Duty is a singleton duty (Y1).

@@ -126,6 +126,9 @@ func (a answers) Liveness(owner events.Incarnation) events.Liveness {
 		}
 		return events.LivenessUnknown // it gave its presence up, which others may not have seen yet
 	}
+	if a.n.host.EndOf(owner) != 0 {
+		return events.Lapsed
+	}
 	last, known := a.n.host.Seen(owner)
 	if !known {
 		return events.LivenessUnknown

@@ -68,5 +68,7 @@ func (n *Node) dutyStatus(ctx context.Context, name string) (*model.Duty, error)
 func (n *Node) liveLease(ctx context.Context, l events.Lease) (_ aggregates.Lease, held bool, _ error) {
 	lease, err := n.shell.Lease(ctx, l)
 	age, known := n.logClock.UnseenFor(lease.Last)
-	return lease, lease.Status == aggregates.LeaseHeld && events.Judge(n.Store.LeaseTTL(), age, known) != events.Lapsed, err
+	held = lease.Status == aggregates.LeaseHeld && n.host.EndOf(lease.Owner) == 0
+
+	return lease, held && events.Judge(n.Store.LeaseTTL(), age, known) != events.Lapsed, err
 }

@@ -33,7 +33,7 @@ func (n *Node) assembleDuties() {
 		{Name: dutyLearning, Every: learningEvery, Tick: n.modules.steps(func(m module) task { return m.learn })},
 	}
 	n.duties = duty.NewRunner(n.dutyConfig(), duty.Deps{
-		Leases: n.shell, Unseen: n.logClock.UnseenFor, Now: n.Now, Log: n.Log,
+		Leases: n.shell, Unseen: n.logClock.UnseenFor, Ends: n.host.EndOf, Now: n.Now, Log: n.Log,
 		Watch: n.Watchdog.Watch, Renewed: n.Started.Renewed,
 	}, n.modules.duties(shared)...)
 	n.lastPass().Serve()

@@ -48,6 +48,7 @@ type Leases interface {
 type Deps struct {
 	Leases Leases
 	Unseen commands.Unseen // of the log clock
+	Ends   commands.Ends   // may be nil
 	Now    clock.Source
 	Watch  func(name string) watchdog.Beat // nil: nothing watches
 	Log    *slog.Logger
@@ -187,6 +188,7 @@ func (r *Runner) claim(ctx context.Context, name string) (*term, error) {
 	lease := events.Lease{Kind: events.KindWorker, ID: name}
 	tenure, err := r.deps.Leases.Claim(claiming, lease, commands.Claim{
 		Preferred: r.cfg.NodeID, TTL: r.cfg.TTL, Protocol: r.cfg.Protocol, Local: r.cfg.Local, DeadLocal: r.cfg.Local, DeadOwners: r.cfg.DeadOwners,
+		Ends: r.deps.Ends,
 	}, r.deps.Unseen)
 	if err != nil {
 		return nil, err

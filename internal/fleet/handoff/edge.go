@@ -55,6 +55,8 @@ func (r *Runner) Edge(rec events.Recorded) {
 		if e.Lease.Kind == events.KindNode {
 			r.nodeEnded(e.Owner)
 		}
+	case events.NodeEnded:
+		r.nodeEnded(e.Owner)
 	}
 	if handle, handoff := seatIn(rec.Event); handle != "" {
 		r.fold(rec, handle, handoff)

@@ -152,7 +152,7 @@ func (h *Host) claimEach(ctx context.Context, all []*acquisition, began time.Tim
 	defer cancel()
 	asked := make([]commands.Claiming, len(all))
 	for i, a := range all {
-		asked[i] = commands.Claiming{Lease: events.SeatLease(a.handle), Claim: h.cfg.claim()}
+		asked[i] = commands.Claiming{Lease: events.SeatLease(a.handle), Claim: h.cfg.claim(h.EndOf)}
 		asked[i].Claim.Saga, asked[i].Claim.Seen = a.saga, a.seen
 		asked[i].Claim.ShortTTL = h.shortTTL(a.handle)
 	}
@@ -342,9 +342,9 @@ func (h *Host) leavingOrHolds(handle string) bool {
 }
 
 // claim is what the node brings to a lease.
-func (c Config) claim() commands.Claim {
+func (c Config) claim(ends commands.Ends) commands.Claim {
 	return commands.Claim{
-		Preferred: c.NodeID, TTL: c.TTL, Protocol: c.Protocol,
+		Preferred: c.NodeID, TTL: c.TTL, Protocol: c.Protocol, Ends: ends,
 		Local: c.Local, DeadLocal: c.Local, DeadOwners: c.DeadOwners, // this boot has the directory's lock
 	}
 }

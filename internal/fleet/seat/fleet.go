@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/placement"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/projections"
 )
 
 // Fleet is what a pass reads. All of it is hints: it orders what is tried, and
@@ -20,6 +21,10 @@ type Fleet interface {
 	// OlderNodes lists the presences at a lower protocol once the view has read up
 	// to that position. An error leaves it unknown.
 	OlderNodes(ctx context.Context, upTo uint64) ([]Older, error)
+	// Node reads a node from the view. It is zero if the view has none.
+	Node(id string) (projections.Node, error)
+	// Witnessed returns the process whose presence has that digest of a witness; "" if there is none.
+	Witnessed(ctx context.Context, digest string) (events.Incarnation, error)
 }
 
 // Offer is one seat that a handoff offers to this node.
@@ -49,6 +54,7 @@ type Sight struct {
 	latency time.Duration                        // of the log, when it was asked for the presences
 	level   int                                  // the fleet's feature level
 	removed map[string]bool                      // by id, whether an operator has removed the node
+	ended   map[events.Incarnation]bool          // the processes that are proven to have ended
 	unseen  map[events.Incarnation]time.Duration // see Host.Unseen
 }
 
@@ -66,13 +72,16 @@ type Presence struct {
 	Owner events.Incarnation
 	Last  uint64 // position of that event
 	Facts events.NodeFacts
+	Ended bool // Owner is proven to have ended
+
+	author events.Incarnation // of Facts. It is not Owner if the presence changed hands while it was read
 }
 
-// live says whether a presence may still be good: only the log clock can tell
+// live says whether a presence may still be good: only a proof of its end or the log clock can tell
 // that it is not, and unknown is not lapsed (L6).
 func (h *Host) live(p Presence) bool {
 	age, known := h.deps.LogClock.UnseenFor(p.Last)
-	return events.Judge(h.cfg.TTL, age, known) != events.Lapsed
+	return !p.Ended && events.Judge(h.cfg.TTL, age, known) != events.Lapsed
 }
 
 // view turns what the node sees, what it saw an interval earlier and what it holds into placement's terms.

@@ -30,6 +30,8 @@ type Config struct {
 	Protocol      int    // of its leases: Protocol, but for tests of mixed fleets (V1)
 
 	DeadOwners *[]events.Incarnation // see commands.Claim
+	// Witness is the events.WitnessDigest of this process's witness; "" if it has none.
+	Witness string
 }
 
 // Heartbeat is how often a holder renews at the latest (L7).
@@ -53,6 +55,10 @@ type Leases interface {
 	Refuse(ctx context.Context, t commands.Tenure, why string) error
 	// Report records what a node says of itself under its presence.
 	Report(ctx context.Context, t commands.Tenure, facts events.NodeFacts) (commands.Tenure, error)
+	// EndNode records that a process has ended, unless that is on record.
+	EndNode(ctx context.Context, owner events.Incarnation, secret string) error
+	// Level returns the fleet's feature level, or a lower one.
+	Level() int
 }
 
 // Reporter records what a holder reports about its seats.
@@ -132,7 +138,7 @@ type Host struct {
 	wake   chan struct{} // one slot: an early pass is wanted
 	freed  chan struct{} // one slot: a lease was given back, or a handoff is over, since
 	hurry  chan struct{} // one slot: short leases may need their renewal sooner than planned
-	regain chan struct{} // one slot: a short lease was lost, and can be claimed again
+	regain chan struct{} // one slot: leases can be claimed that must not wait: a lost short one, or those of an ended process
 	work   sync.WaitGroup
 	life   context.Context // of Run; ends when the node has given everything back
 
@@ -206,6 +212,9 @@ func (h *Host) Seen(owner events.Incarnation) (seq uint64, known bool) {
 func (h *Host) Edge(r events.Recorded) {
 	h.refusals.edge(r.Event)
 	h.handoffs.Edge(r)
+	if _, ended := r.Event.(events.NodeEnded); ended {
+		poke(h.regain)
+	}
 }
 
 // Live says that Edge has been given the log up to the head that the start saw.

@@ -57,6 +57,7 @@ func (s *Sighting) Look(ctx context.Context) (Sight, error) {
 		// A node below the fleet's level can run no seat. It must get no share.
 		// Nor must a removed one, which looks alive for one TTL to each node that starts.
 		p := &sight.Presences[i]
+		p.Ended = sight.ended[p.Owner]
 		if level.Reported(p.Facts.Level) < sight.level || sight.removed[p.Owner.NodeID()] {
 			p.Facts.Withdrawn = true
 		}
@@ -90,9 +91,13 @@ func (s *Sighting) look(r projections.Reader) (Sight, error) {
 		return Sight{}, err
 	}
 	sight.removed = map[string]bool{}
+	sight.ended = map[events.Incarnation]bool{}
 	for _, n := range fleet.Nodes {
 		sight.Older = appendOlder(sight.Older, s.Protocol, events.NodeLease(n.ID), n.Holder)
 		sight.removed[n.ID] = n.Removed != nil
+		for _, end := range n.Ends {
+			sight.ended[end.Owner] = true
+		}
 	}
 
 	if err := s.seats.update(r); err != nil {
@@ -200,7 +205,7 @@ func (s *Sighting) presences(ctx context.Context) ([]Presence, error) {
 			p.Owner = ""
 		}
 		if facts != nil {
-			p.Facts = *facts
+			p.Facts, p.author = *facts, now.Owner
 		}
 		if claim, ok := r.Event.(events.LeaseClaimed); ok {
 			p.Facts.Level = claim.Level

@@ -41,7 +41,7 @@ func (h *Host) shed(ctx context.Context) {
 // applied at the last pass. Nodes that are not known to be live do not count.
 func (h *Host) PeerRevision() (revision uint64) {
 	for _, p := range h.presences.Load().all {
-		if p.Facts.CompanyRevision <= revision { // as for most, which spares reading the clock
+		if p.Facts.CompanyRevision <= revision || p.Ended { // as for most, which spares reading the clock
 			continue
 		}
 		age, known := h.deps.LogClock.UnseenFor(p.Last)

@@ -143,7 +143,7 @@ func (p *presence) inUse(other aggregates.HeldError) error {
 
 func (p *presence) claim(ctx context.Context, facts events.NodeFacts) (commands.Tenure, error) {
 	lease := events.NodeLease(p.cfg.NodeID)
-	c := p.cfg.claim()
+	c := p.cfg.claim(p.deps.endOf)
 	c.Node = &facts
 	t, err := p.deps.Leases.Claim(ctx, lease, c, p.deps.LogClock.UnseenFor)
 	var other *aggregates.HeldError
@@ -161,9 +161,13 @@ func (p *presence) claim(ctx context.Context, facts events.NodeFacts) (commands.
 
 // facts is what this node says of itself.
 func (p *presence) facts() events.NodeFacts {
+	f := p.cfg.Facts
+	if p.deps.Leases.Level() >= level.Seven { // the level rises with a revision, which is reported
+		f.Witness = p.cfg.Witness
+	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	f := p.cfg.Facts
 	f.Level = level.Max
 	f.Draining, f.Cordoned = p.draining || p.emptying, p.cordoned
 	f.Estate, f.Lagging = p.copies.Estate, p.copies.Lagging

@@ -37,6 +37,9 @@ func (h *Host) Silent() map[events.Incarnation]events.Silence {
 	last := h.presences.Load()
 	since := clock.HolderElapsed(last.at, h.deps.Now()) // they may have renewed in this time
 	for _, p := range last.all {
+		if p.Ended {
+			continue
+		}
 		age, known := h.deps.LogClock.UnseenFor(p.Last)
 		if p.Owner == h.deps.Self || age-since < h.cfg.Heartbeat() || events.Judge(h.cfg.TTL, age, known) != events.Live {
 			continue

@@ -50,6 +50,7 @@ type Auditor struct {
 
 	attestations attestations
 	periods      periods
+	witnesses    witnesses
 }
 
 // nobody is the lease of findings that are not about a lease.
@@ -78,6 +79,8 @@ func New(s events.Subjects) *Auditor {
 		company: revisions{parsed: map[uint64]*company.Company{}, applied: map[events.Incarnation]uint64{}, declared: map[declaration]bool{}},
 		duties:  duties{due: map[declaration]time.Time{}, parked: map[[2]string]aggregates.ParkedMail{}, retiring: map[string]bool{}, erasures: map[string]bool{}, blocks: map[string]bool{}},
 		estate:  estate{snapshots: map[uint64]bool{}, records: map[records.Key]version{}},
+
+		witnesses: witnesses{digests: map[events.Incarnation]string{}, ends: map[uint64]events.Incarnation{}},
 	}
 }
 

@@ -8,13 +8,17 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 	switch e := rec.Event.(type) {
 	case events.LeaseClaimed:
 		a.company.reported(e.Owner, e.Node)
+		a.witnesses.reported(e.Owner, e.Node)
 		a.claimed(rec, e)
 	case events.LeaseRenewed:
 		a.extended(rec, e.Lease, e.Epoch, e.Owner, "was renewed")
 		a.namedTTL(e.Lease, e.Epoch, e.Owner, e.TTL, "was renewed")
 	case events.NodeReported:
 		a.company.reported(e.Owner, &e.Node)
+		a.witnesses.reported(e.Owner, &e.Node)
 		a.extended(rec, e.Lease, e.Epoch, e.Owner, "reported on its node")
+	case events.NodeEnded:
+		a.nodeEnded(rec, e)
 	case events.LeaseReleased:
 		a.released(rec, e)
 	case events.LeaseFenced:

@@ -1,0 +1,42 @@
+package audit
+
+import "github.com/seat-tenure/tenure/events"
+
+// witnesses is what the auditor knows of the proofs that processes have ended.
+type witnesses struct {
+	digests map[events.Incarnation]string // as each process has said under its presence
+	ends    map[uint64]events.Incarnation // whose end the event at a position has proven
+}
+
+func (w witnesses) reported(owner events.Incarnation, facts *events.NodeFacts) {
+	if facts != nil && facts.Witness != "" {
+		w.digests[owner] = facts.Witness
+	}
+}
+
+// nodeEnded judges the secret against the digest. A false proof entitles to no claim.
+func (a *Auditor) nodeEnded(rec events.Recorded, e events.NodeEnded) {
+	name := events.NodeLease(e.Node)
+	digest, said := a.witnesses.digests[e.Owner]
+	switch {
+	case !said && a.lease(name).holes:
+		a.note(name, NoteEvidence, "%s is said to have ended, and the event that may have named its witness cannot be read", e.Owner)
+	case !said:
+		a.violation(name, RuleClaim, "%s is said to have ended, but its presence names no witness", e.Owner)
+		return
+	case digest != events.WitnessDigest(e.Secret):
+		a.violation(name, RuleClaim, "%s is said to have ended, but the secret is not its witness's", e.Owner)
+		return
+	case rec.Meta.Source == e.Owner:
+		a.violation(name, RuleClaim, "%s says that it has ended itself", e.Owner)
+		return
+	}
+	a.witnesses.ends[rec.Seq] = e.Owner
+}
+
+// overEnded judges a claim that rests on the end of the holder.
+func (a *Auditor) overEnded(e events.LeaseClaimed, holder events.Incarnation) {
+	if at := e.Over.Ended; a.witnesses.ends[at] != holder {
+		a.violation(e.Lease, RuleClaim, "epoch %d says that %s has ended, but sequence %d is no earlier proof of that", e.Epoch, holder, at)
+	}
+}
