@@ -91,7 +91,7 @@ type ClaimLease struct {
 	DeadLocal string
 	// DeadOwners, unless nil, limits DeadLocal to the tenures of these processes.
 	DeadOwners *[]events.Incarnation
-	// Ended is the position of the proof that the state's Owner has ended (events.NodeEnded), or 0.
+	// Ended is the position of the proof that the state's Obstacle has ended (events.NodeEnded), or 0.
 	Ended uint64
 	// Saga names the handoff whose reservation for Owner the claim uses, or
 	// nothing. Such a claim counts in no pass (P2), so it fails if the
@@ -241,6 +241,9 @@ func DecideLease(s Lease, cmd LeaseCommand) ([]events.Event, error) {
 		panic(fmt.Sprintf("aggregates: no lease command %T", cmd))
 	}
 }
+
+// Obstacle returns the process that a claim may have to wait for: the holder, or else the successor; "" if there is none.
+func (s Lease) Obstacle() events.Incarnation { return cmp.Or(s.Owner, s.Successor) }
 
 // renewable says whether owner may extend the tenure of that epoch (L8).
 func (s Lease) renewable(owner events.Incarnation, epoch uint64) bool {

@@ -40,7 +40,7 @@ func (s Lease) reservedTo(owner events.Incarnation, saga string) bool {
 }
 
 // claimFree claims a released lease: at once, unless it is reserved for another.
-// The claim over a reservation carries the evidence that its time was up, so
+// The claim over a reservation carries the evidence that its time was up, or that the successor has ended, so
 // that an audit can check it.
 func claimFree(s Lease, cmd ClaimLease, claim events.LeaseClaimed) ([]events.Event, error) {
 	switch {
@@ -48,6 +48,8 @@ func claimFree(s Lease, cmd ClaimLease, claim events.LeaseClaimed) ([]events.Eve
 		claim.Saga = cmd.Saga
 	case cmd.Known && cmd.Unseen >= s.ReservedFor:
 		claim.Waited = &events.Waited{Successor: s.Successor, LastSeq: s.Last, Unseen: events.MillisOf(cmd.Unseen)}
+	case cmd.Ended != 0:
+		claim.Waited = &events.Waited{Successor: s.Successor, LastSeq: s.Last, Ended: cmd.Ended}
 	default:
 		return nil, &ReservedError{cmd.Lease, s.Successor, s.Last, s.ReservedFor}
 	}

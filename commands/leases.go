@@ -89,8 +89,8 @@ func (s *Shell) decideClaim(l events.Lease, c Claim, now aggregates.Lease, unsee
 		Local: c.Local, Node: c.Node, DeadLocal: c.DeadLocal, DeadOwners: c.DeadOwners, Saga: c.Saga, Floor: s.floor,
 	}
 	cmd.Unseen, cmd.Known = unseen(now.Last)
-	if c.Ends != nil && now.Status != aggregates.LeaseFree {
-		cmd.Ended = c.Ends(now.Owner)
+	if other := now.Obstacle(); c.Ends != nil && other != "" {
+		cmd.Ended = c.Ends(other)
 	}
 	decided, err := aggregates.DecideLease(now, cmd)
 	if err != nil {

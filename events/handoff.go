@@ -247,6 +247,8 @@ type Waited struct {
 	LastSeq   uint64      `json:"last_seq"`  // the release, the claim's check
 	// Unseen is how old the release was, by the claimant's log clock.
 	Unseen Millis `json:"unseen_for_ms"`
+	// Ended is the position of the NodeEnded that proves the successor dead, or 0. The claimant then need not wait.
+	Ended uint64 `json:"ended,omitempty"`
 }
 
 func (w *Waited) validate() error {

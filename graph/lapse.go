@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/projections"
 )
 
-// No event says that a node has died: its renewals just stop, and they are pruned soon after. So the end of such a
+// No event says when a node died: its renewals just stop, and they are pruned soon after. So the end of such a
 // lease is told as two bounds, from whatever evidence is left.
 
 const (
@@ -26,6 +26,7 @@ type leaseEvidence struct {
 	alive   time.Time // the holder had the lease until then at least
 	renewed time.Time // the stamp of the last renewal; zero if that is pruned
 	over    time.Time // the lease is known to have been over then; zero if it is not
+	ended   time.Time // the holder was proven to have ended then; zero if that is not known
 	// unseen is how old the last renewal was at least at the time over, by the taker's word; 0 if it does not say.
 	unseen time.Duration
 	// watched says that the taker ran when that renewal was stored, so that unseen is close to its true age.
@@ -54,6 +55,9 @@ func (e leaseEvidence) lapse() *model.Lapse {
 	}
 	if lapsedBy.After(e.over) { // a node that restarts takes its seats back at once
 		lapsedBy = e.over
+	}
+	if !e.ended.IsZero() && lapsedBy.After(e.ended) {
+		lapsedBy = e.ended
 	}
 
 	return &model.Lapse{HeldUntil: heldUntil.UTC(), LapsedBy: new(laterOf(lapsedBy, heldUntil).UTC())}
@@ -101,7 +105,13 @@ func (r *reading) lapseOf(ctx context.Context, t projections.Tenure) (_ *model.L
 		return nil, 0, err
 	}
 
-	return e.lapse(), e.ttl, nil
+	err = r.read(ctx, func(reader projections.Reader) error {
+		n, _, err := reader.Node(t.NodeID())
+		e.ended = n.EndOf(t.Owner).At
+		return err
+	})
+
+	return e.lapse(), e.ttl, err
 }
 
 // readTakeover completes e from the claim that took t over.

@@ -102,7 +102,7 @@ func claimSeat(rows Rows, r events.Recorded, e events.LeaseClaimed) error {
 	after := before
 	after.Unproven = nil
 	after.Retrying, _ = before.StartError()
-	overLapsed := e.Over != nil && !e.Over.Local
+	overLapsed := e.Over != nil && !e.Over.Dead()
 	after.MustWake = before.MustWake || overLapsed || before.Ended.unclean()
 	after.begin(r, e)
 	if err := beginTenure(rows, after); err != nil {

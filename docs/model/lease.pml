@@ -23,6 +23,14 @@
  *   only makes events look younger.
  * - A process that crashed is nobody (DEAD): a restart is another incarnation,
  *   and which dead one a lease names makes no difference.
+ * - Of the witnesses, only two matter: that of the process which the lease
+ *   names, and that of a late claim's sender. Each may speak at any time after
+ *   its process and the programs have ended, or never. Its node-ended (ENDED) is
+ *   outside the family, so a write of the dead process may land after it. A view
+ *   that gets the event late is a taker that claims late.
+ * - A dead holder's program may run on until its keeper's deadline. It is enough
+ *   to follow it while the lease names that holder: a claim over a lapse waits
+ *   for the deadline, as for a fence that is open.
  * - A turn is in flight as long as the fence is open, which is the worst case.
  * - Each claim has either TTL. That covers a role whose lease_ttl changes at any
  *   time, and nodes that know different revisions of the company.
@@ -51,6 +59,7 @@
 
 #define FREE NODES       /* nobody: never claimed, or released */
 #define DEAD (NODES + 1) /* an incarnation that crashed */
+#define ENDED (NODES + 2) /* and of which the log has a node-ended */
 
 #define NONE     0 /* a lease write in flight, and answered but not heard of */
 #define CLAIM    1
@@ -66,6 +75,7 @@ bool fenced = 0; /* by an operator: not renewable, not free */
 byte told = TTL; /* the TTL that it names: the fleet's if it names none */
 
 byte cursor = 0; /* the epoch that has the mailbox */
+bool orphan = 0; /* a program of the dead holder runs */
 bool calm = 0;   /* faults have ended */
 
 /* A write that its sender gave up, or did not live to see answered. */
@@ -106,7 +116,17 @@ byte stamp = 0; /* how old the newest event looks by it */
 #else
 #define lapsed(i, ttl) (n[i].covers && n[i].unseen >= lapse(ttl))
 #endif
-#define claimableBy(i, ttl) (epoch < MAXEPOCH && owner != i && (vacant || lapsed(i, ttl)))
+/* variant: HINT_IS_PROOF: assertion: a closed connection counts as the holder's end */
+/* variant: PROOF_OF_THE_NODE: assertion: the end of a process frees the leases of its node's next one too */
+#if defined(HINT_IS_PROOF)
+#define ended (owner == ENDED || !calm)
+#elif defined(PROOF_OF_THE_NODE)
+bool reborn[NODES]; /* an earlier process of the node has crashed */
+#define ended (owner == ENDED || (owner < NODES && reborn[owner]))
+#else
+#define ended (owner == ENDED)
+#endif
+#define claimableBy(i, ttl) (epoch < MAXEPOCH && owner != i && (vacant || ended || lapsed(i, ttl)))
 /* variant: TAKER_BY_ROLE: assertion: a taker waits for the role's TTL, which has become shorter than the tenure's */
 #ifdef TAKER_BY_ROLE
 #define claimable(i) claimableBy(i, SHORT)
@@ -176,7 +196,13 @@ proctype node(byte i) {
 		:: late != NONE && lateBy == i -> lateBy = DEAD
 		:: else
 		fi;
+#ifndef LIVE /* a program holds up only the witness, which liveness does not count on */
+		if :: owner == i -> orphan = fenceOpen(i) :: else fi;
+#endif
 		if :: owner == i -> owner = DEAD :: else fi;
+#ifdef PROOF_OF_THE_NODE
+		reborn[i] = 1;
+#endif
 		forget(i); idle(i); n[i].up = 0; n[i].covers = 0; n[i].unseen = 0;
 #ifdef CLOCK_BEFORE_HEAD
 		n[i].asking = 0
@@ -202,6 +228,8 @@ proctype node(byte i) {
 	}
 	:: atomic { n[i].op == CLAIM -> /* stored */
 		assert(n[i].ep > epoch); /* epochs rise */
+		assert(!(owner == ENDED && orphan)); /* no program runs beside its successor */
+		orphan = 0;
 		n[i].op = CLAIMED; epoch = n[i].ep; owner = i; fenced = 0;
 		chooseTTL(); n[i].ttl = told;
 		/* variant: HOLDER_BY_FLEET: assertion: the holder of a short tenure keeps its fence open for the fleet's TTL */
@@ -294,11 +322,21 @@ proctype world() {
 	do
 	/* What was given up lands, or never does. */
 	:: atomic { late == CLAIM ->
-		epoch++; assert(epoch <= MAXEPOCH); owner = lateBy; fenced = 0; chooseTTL(); newEvent()
+		epoch++; assert(epoch <= MAXEPOCH); owner = lateBy; orphan = 0; fenced = 0; chooseTTL(); newEvent()
 	}
 	:: atomic { late == RENEW -> newEvent() }
-	:: atomic { late == RELEASE -> owner = FREE; fenced = 0; told = TTL; newEvent() }
+	:: atomic { late == RELEASE -> owner = FREE; orphan = 0; fenced = 0; told = TTL; newEvent() }
 	:: atomic { late != NONE -> late = NONE; lateBy = FREE }
+
+	/* A keeper kills its program. A witness speaks, and node-ended is stored. */
+	:: atomic { orphan -> orphan = 0 }
+	/* variant: WITNESS_IGNORES_PROGRAMS: assertion: the witness speaks when its node has ended, whatever the programs do */
+#ifdef WITNESS_IGNORES_PROGRAMS
+	:: atomic { owner == DEAD && !calm -> owner = ENDED }
+#else
+	:: atomic { owner == DEAD && !calm && !orphan -> owner = ENDED }
+#endif
+	:: atomic { late == CLAIM && lateBy == DEAD && !calm -> lateBy = ENDED }
 
 	/* An operator fences the tenure, once. An older node's fence names no TTL. */
 	:: atomic { owner != FREE && !fenced && !calm -> fenced = 1; if :: true :: told = TTL fi; newEvent() }

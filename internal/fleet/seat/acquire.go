@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -98,7 +99,7 @@ func (h *Host) acquireEach(ctx context.Context, want []wanted, turned func()) []
 
 		var work sync.WaitGroup
 		slots := make(chan struct{}, maxSetUps)
-		for _, a := range won {
+		for _, a := range awakeFirst(won) {
 			slots <- struct{}{}
 			a.setUp = sync.OnceFunc(func() { <-slots })
 			work.Go(func() {
@@ -110,6 +111,14 @@ func (h *Host) acquireEach(ctx context.Context, want []wanted, turned func()) []
 		work.Wait()
 	})
 	return all
+}
+
+// awakeFirst puts the seats that have work before those that sleep.
+func awakeFirst(all []*acquisition) []*acquisition {
+	awake := slices.DeleteFunc(slices.Clone(all), func(a *acquisition) bool { return a.asleep })
+	asleep := slices.DeleteFunc(slices.Clone(all), func(a *acquisition) bool { return !a.asleep })
+
+	return append(awake, asleep...)
 }
 
 // going are those that have not ended.

@@ -12,8 +12,14 @@ import (
 // A process is proven dead by the secret of its witness, and by nothing else that its peers could notice: a closed
 // connection looks the same behind a firewall. Nodes act on the proof only once their view has it as a node-ended.
 
-// endAgain is the pause before an end is recorded again, as while FLEET elects a leader.
-const endAgain = 20 * time.Millisecond
+const (
+	// endAgain is the pause before an end is recorded again, as while FLEET elects a leader. After an end,
+	// it also takes the place of catchUpPoll.
+	endAgain = 20 * time.Millisecond
+	// endedBatch is the least size of the first batch of claims after an end. Smaller ones would
+	// let the last of many seats wait for the round trips of each.
+	endedBatch = 128
+)
 
 // Ended takes in a secret that a witness has revealed, and records that its node has ended. Every node then sweeps at once.
 // A secret that no presence has the digest of is ignored. Ended keeps trying until ctx ends, and for at most a TTL,
@@ -40,6 +46,39 @@ func (h *Host) Ended(ctx context.Context, secret string) error {
 			return fmt.Errorf("record the end of a node: %w", err)
 		case <-time.After(endAgain):
 		}
+	}
+}
+
+// hearEnd asks for a pass when a process has ended, and again when a claim that it had sent is stored after that.
+func (h *Host) hearEnd(r events.Recorded) {
+	switch e := r.Event.(type) {
+	case events.NodeEnded:
+		h.lastEnd.Store(&projections.ProcessEnd{Owner: e.Owner, Position: r.Seq})
+		poke(h.regain)
+	case events.LeaseClaimed:
+		if end := h.lastEnd.Load(); end != nil && end.Owner == e.Owner {
+			poke(h.regain)
+		}
+	}
+}
+
+// afterEnd reports whether a process has ended within the last TTL. A pass that fails in this time is soon repeated,
+// because the log often elects its leaders then.
+func (h *Host) afterEnd() bool {
+	end := h.lastEnd.Load()
+	if end == nil {
+		return false
+	}
+	age, _ := h.deps.LogClock.UnseenFor(end.Position)
+
+	return age < h.cfg.TTL
+}
+
+// widenAfterEnd lets the first claims after each end begin with a large batch.
+func (w *sweeper) widenAfterEnd() {
+	if end := w.lastEnd.Load(); end != w.widenedFor && w.cfg.Limits.Adaptive && w.afterEnd() {
+		w.widenedFor = end
+		w.batch = max(w.batch, endedBatch)
 	}
 }
 

@@ -126,7 +126,7 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 	v.Preferred, v.Promised, v.Refusals = preferred, h.handoffs.Promised(), h.Refusals()
 	v.Draining, v.Busy = h.presence.closed(), make(map[string]bool, len(here))
 	v.Limits = h.cfg.Limits.ceiling(h.lastPass.Load().Claimed)
-	v.Limits.Claim = max(v.Limits.Claim, h.reclaimable(s.Owners))
+	v.Limits.Claim = max(v.Limits.Claim, h.reclaimable(s))
 	for _, handle := range slices.Sorted(maps.Keys(here)) {
 		switch here[handle] {
 		case undead:
@@ -146,14 +146,15 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 }
 
 // reclaimable counts the seats that an adaptive pass need not leave to nodes that it does not see yet: those that this
-// node had before it restarted, and under local coordination, which has no other nodes, all.
-func (h *Host) reclaimable(owners map[string]Owner) (n int) {
-	if !h.cfg.Limits.Adaptive || len(owners) <= firstClaims {
+// node had before it restarted, those of an ended process, and under local coordination, which has no other nodes, all.
+func (h *Host) reclaimable(s Sight) (n int) {
+	if !h.cfg.Limits.Adaptive || len(s.Owners) <= firstClaims {
 		return 0
 	}
 	alone := h.cfg.Local != "" && h.cfg.DeadOwners == nil // a node of a fleet names its lock too
-	for _, o := range owners {
-		if (alone || o.Preferred == h.cfg.NodeID) && (!o.Held || o.Incarnation != h.deps.Self) {
+	for _, o := range s.Owners {
+		own := o.Held && o.Incarnation == h.deps.Self
+		if !own && (alone || o.Preferred == h.cfg.NodeID || s.ended[o.Incarnation]) {
 			n++
 		}
 	}

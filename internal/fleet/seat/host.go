@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/clock"
 	"github.com/seat-tenure/tenure/internal/lib/coalesce"
 	"github.com/seat-tenure/tenure/internal/lib/watchdog"
+	"github.com/seat-tenure/tenure/projections"
 )
 
 // Config is what a host needs to know. All durations are above zero.
@@ -142,6 +143,8 @@ type Host struct {
 	work   sync.WaitGroup
 	life   context.Context // of Run; ends when the node has given everything back
 
+	lastEnd atomic.Pointer[projections.ProcessEnd] // the newest node-ended that Edge was given; nil for none
+
 	// What the last pass found, to be read between two passes.
 	lastPass  atomic.Pointer[Pass]
 	presences atomic.Pointer[rollCall]
@@ -212,9 +215,7 @@ func (h *Host) Seen(owner events.Incarnation) (seq uint64, known bool) {
 func (h *Host) Edge(r events.Recorded) {
 	h.refusals.edge(r.Event)
 	h.handoffs.Edge(r)
-	if _, ended := r.Event.(events.NodeEnded); ended {
-		poke(h.regain)
-	}
+	h.hearEnd(r)
 }
 
 // Live says that Edge has been given the log up to the head that the start saw.

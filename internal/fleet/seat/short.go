@@ -70,10 +70,10 @@ func (w *sweeper) learnTTLs(seats []placement.Seat) {
 	}
 }
 
-// nextPass returns when an early pass is due after this one; 0 for none. Short leases that it has left waiting cannot wait
+// nextPass returns when an early pass is due after this one; 0 for none. Urgent seats that it has left waiting cannot wait
 // for the next interval. But each start that fails costs an epoch, so the pauses grow with the time that this has lasted.
 func (w *sweeper) nextPass(pass Pass) time.Duration {
-	if !pass.leftShort {
+	if !pass.leftUrgent {
 		w.waitingSince = time.Time{}
 		return pass.NextLapse
 	}

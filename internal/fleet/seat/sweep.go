@@ -24,11 +24,11 @@ type Pass struct {
 	// presence, can lapse; 0 for none.
 	NextLapse time.Duration
 
-	lag       lag
-	free      int   // seats without a holder, before its claims
-	rests     bool  // the next pass is put off
-	swept     Swept // for the observer
-	leftShort bool  // a seat with a short lease may be waiting, because the log did not answer
+	lag        lag
+	free       int   // seats without a holder, before its claims
+	rests      bool  // the next pass is put off
+	swept      Swept // for the observer
+	leftUrgent bool  // a seat with a short lease or an ended holder may be waiting, because the log did not answer
 
 	// The presences as this pass or a late one before it saw them, and as they
 	// were seen about an interval before that: a seat is given back only if it
@@ -71,9 +71,11 @@ type sweeper struct {
 
 	pressure backpressure
 
+	widenedFor *projections.ProcessEnd // see widenAfterEnd
+
 	shortTTLs    []time.Duration // of the company's seats, each once
 	capped       []string        // seats whose lease_ttl is above the fleet's
-	waitingSince time.Time       // since when every pass has left short leases waiting; zero if the last has not
+	waitingSince time.Time       // since when every pass has left urgent seats waiting; zero if the last has not
 
 	lagging  int       // see checkCopies
 	lagAlarm time.Time // when watchLag warns next; zero while the view is level
@@ -85,6 +87,17 @@ type sweeper struct {
 // catchUpPoll is how often a node whose pass was withheld checks whether it has caught up.
 const catchUpPoll = 100 * time.Millisecond
 
+// catchUp returns when to check whether a withheld pass can be repeated; nil if none was withheld.
+func (w *sweeper) catchUp() <-chan time.Time {
+	switch {
+	case !w.withheld:
+		return nil
+	case w.afterEnd():
+		return time.After(endAgain)
+	}
+	return time.After(catchUpPoll)
+}
+
 // caughtUp reports whether a pass could claim now. It reads only the node's own view.
 func (w *sweeper) caughtUp() bool {
 	o, err := w.deps.Fleet.Offer("")
@@ -94,7 +107,8 @@ func (w *sweeper) caughtUp() bool {
 // run runs a pass every interval, and early ones as P5 allows: one for a
 // wake within an interval, and one at the moment the next lease can lapse.
 // A pass that was withheld is repeated once the node has caught up; within a TTL of the start, the first
-// interval begins anew then. The loss of a short lease brings a pass at once. On a slow log, see rests.
+// interval begins anew then. The loss of a short lease and the end of a process bring a pass at once.
+// On a slow log, see rests.
 func (w *sweeper) run(ctx context.Context) {
 	w.beat = w.deps.Watchdog.Watch("sweep")
 	defer w.beat.Done()
@@ -110,14 +124,10 @@ func (w *sweeper) run(ctx context.Context) {
 	var intervalEnds time.Time
 	for start := time.Now(); ; {
 		regular := false
-		var poll <-chan time.Time
-		if w.withheld {
-			poll = time.After(catchUpPoll)
-		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-poll:
+		case <-w.catchUp():
 			if !w.caughtUp() {
 				continue
 			}
@@ -200,7 +210,7 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	}
 	if err != nil {
 		w.log.Warn(logSweepFailed, "what", "look at the fleet", keyErr, err)
-		return Pass{swept: Swept{End: SweepFailed}, NextLapse: sooner(0, passAgain, len(w.shortTTLs) > 0)}
+		return Pass{swept: Swept{End: SweepFailed}, NextLapse: sooner(0, passAgain, len(w.shortTTLs) > 0), leftUrgent: w.afterEnd()}
 	}
 	w.learnTTLs(sight.Seats)
 	w.started = w.started || !sight.lag().blocksClaims()
@@ -233,8 +243,8 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	w.beat.Waits(gateTimeout)
 	if w.gatePass(ctx, sight.Older) == nil {
 		var unanswered bool
-		pass.Claimed, pass.NextLapse, unanswered = w.claimPlanned(ctx, plan, sight.Owners)
-		pass.leftShort = unanswered && w.anyFreeShort(plan.Claim, view)
+		pass.Claimed, pass.NextLapse, unanswered = w.claimPlanned(ctx, plan, sight)
+		pass.leftUrgent = unanswered && (w.afterEnd() || w.anyFreeShort(plan.Claim, view))
 	}
 	pass.NextLapse = w.nextPeerLapse(pass.NextLapse, sight)
 	pass.swept = w.sweptAfter(sight, pass, view, plan)

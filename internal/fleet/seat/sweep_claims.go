@@ -13,16 +13,17 @@ import (
 
 // claimPlanned tries the plan's candidates until the pass's limit (P2), a batch at a
 // time. It says when the next one that was refused can lapse, and whether it stopped for want of an answer.
-func (w *sweeper) claimPlanned(ctx context.Context, plan placement.Plan, owners map[string]Owner) (claimed int, next time.Duration, unanswered bool) {
+func (w *sweeper) claimPlanned(ctx context.Context, plan placement.Plan, s Sight) (claimed int, next time.Duration, unanswered bool) {
 	w.hearLate()
 	if len(w.late) >= maxLate && w.slow {
 		return 0, 0, false
 	}
+	w.widenAfterEnd()
 	plan.Claim = w.failedLast(plan.Claim)
 	start, claims := time.Now(), plan.Claims()
 	turned := func() { w.beat.Waits(max(setUpTimeout, w.cfg.SweepInterval+maxLag)) }
 	interval := w.cfg.SweepInterval
-	if len(plan.Claim) > firstClaims && w.reclaimable(owners) > firstClaims {
+	if len(plan.Claim) > firstClaims && w.reclaimable(s) > firstClaims {
 		interval *= 2 // no rest between passes
 	}
 	for w.cfg.Limits.mayClaim(claimed, time.Since(start), interval) {
@@ -30,7 +31,7 @@ func (w *sweeper) claimPlanned(ctx context.Context, plan placement.Plan, owners 
 		if time.Since(start) > interval/2 {
 			most = min(most, w.cfg.Limits.Claim-claimed) // late in a pass mayClaim allows no more than this
 		}
-		want := w.candidates(claims, owners, most)
+		want := w.candidates(claims, s, most)
 		if len(want) == 0 || ctx.Err() != nil {
 			break
 		}
@@ -170,19 +171,19 @@ func (w *sweeper) failedLast(handles []string) []string {
 }
 
 // candidates are the next seats to try, at most so many.
-func (w *sweeper) candidates(claims *placement.Claims, owners map[string]Owner, most int) []wanted {
+func (w *sweeper) candidates(claims *placement.Claims, s Sight, most int) []wanted {
 	var want []wanted
 	for len(want) < most {
 		handle, ok := claims.Next()
 		if !ok {
 			break
 		}
+		o := s.Owners[handle]
 		free := w.handoffs.Free(handle)
-		if free == nil && owners[handle].Never {
+		if free == nil && o.Never {
 			free = &aggregates.Lease{}
 		}
-		o := owners[handle]
-		lapsed := o.Held && o.Incarnation.NodeID() != w.cfg.NodeID
+		lapsed := o.Held && o.Incarnation.NodeID() != w.cfg.NodeID && !s.ended[o.Incarnation]
 		want = append(want, wanted{handle: handle, seen: free, maySleep: !lapsed})
 	}
 	return want

@@ -34,9 +34,9 @@ func (a *Auditor) nodeEnded(rec events.Recorded, e events.NodeEnded) {
 	a.witnesses.ends[rec.Seq] = e.Owner
 }
 
-// overEnded judges a claim that rests on the end of the holder.
-func (a *Auditor) overEnded(e events.LeaseClaimed, holder events.Incarnation) {
-	if at := e.Over.Ended; a.witnesses.ends[at] != holder {
-		a.violation(e.Lease, RuleClaim, "epoch %d says that %s has ended, but sequence %d is no earlier proof of that", e.Epoch, holder, at)
+// restsOnEnd judges a claim which says that the event at a position proves the end of a process.
+func (a *Auditor) restsOnEnd(e events.LeaseClaimed, process events.Incarnation, at uint64) {
+	if a.witnesses.ends[at] != process {
+		a.violation(e.Lease, RuleClaim, "epoch %d says that %s has ended, but sequence %d is no earlier proof of that", e.Epoch, process, at)
 	}
 }

@@ -129,7 +129,7 @@ func (a *Auditor) entitled(l *lease, e events.LeaseClaimed) {
 	a.lastSeen(l, e)
 	switch {
 	case over.Ended != 0:
-		a.overEnded(e, s.Owner)
+		a.restsOnEnd(e, s.Owner, over.Ended)
 	case over.Local && (s.Local == "" || s.Local != e.Local):
 		a.violation(e.Lease, RuleClaim, "epoch %d was taken over as local in data directory %q, but the tenure names %q", e.Epoch, e.Local, s.Local)
 	case over.Local && e.Owner == s.Owner:

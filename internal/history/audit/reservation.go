@@ -7,7 +7,7 @@ import (
 
 // reserved judges a claim of a free lease against the reservation that its
 // release may have made: the successor claims at once, any other node proves that
-// the reservation's time was up (docs/design/leases.md). A saga in the claim is a
+// the reservation's time was up, or that the successor has ended (docs/design/leases.md). A saga in the claim is a
 // right that the reservation gave (P2), so it is held to it.
 func (a *Auditor) reserved(l *lease, e events.LeaseClaimed) {
 	s, w := l.state, e.Waited
@@ -22,6 +22,8 @@ func (a *Auditor) reserved(l *lease, e events.LeaseClaimed) {
 		a.violation(e.Lease, RuleReserved, "epoch %d was claimed by %s without evidence, although handoff %q had reserved it for %s", e.Epoch, e.Owner, s.Saga, s.Successor)
 	case w.Successor != s.Successor || w.LastSeq != s.Last:
 		a.violation(e.Lease, RuleReserved, "epoch %d has evidence about a release for %s at sequence %d, but it was for %s at %d", e.Epoch, w.Successor, w.LastSeq, s.Successor, s.Last)
+	case w.Ended != 0:
+		a.restsOnEnd(e, s.Successor, w.Ended)
 	case w.Unseen.Duration() < s.ReservedFor:
 		a.violation(e.Lease, RuleReserved, "epoch %d was claimed after %v, although handoff %q had reserved it for %s for %v", e.Epoch, w.Unseen.Duration(), s.Saga, s.Successor, s.ReservedFor)
 	}

@@ -18,8 +18,8 @@ type Tenure struct {
 	released   bool
 	Superseded time.Time // when the next one was claimed; zero for the newest
 	lock       string    // the data directory's lock that its claim names
-	// Crashed reports that the node's next process took over without waiting for the TTL. The log cannot
-	// show that Owner was dead by then, so a test that kills nodes should check it.
+	// Crashed reports that the node's next process, or another on a witness's word, took over without waiting for the TTL.
+	// The log cannot show that Owner was dead by then, so a test that kills nodes should check it.
 	Crashed bool
 }
 
@@ -51,9 +51,20 @@ func Tenures(all []events.Recorded, ttl time.Duration) (tenures map[string][]*Te
 			now.last = r.At
 		}
 	}
+	witnesses := map[events.Incarnation]string{}
+	ended := map[events.Incarnation]bool{}
 	for _, r := range all {
 		switch e := r.Event.(type) {
+		case events.NodeReported:
+			witnesses[e.Owner] = e.Node.Witness
+		case events.NodeEnded:
+			if ended[e.Owner] = witnesses[e.Owner] == events.WitnessDigest(e.Secret); !ended[e.Owner] {
+				wrong("FLEET %d: %s has ended by a secret that is not its witness's", r.Seq, e.Owner)
+			}
 		case events.LeaseClaimed:
+			if e.Node != nil {
+				witnesses[e.Owner] = e.Node.Witness
+			}
 			if e.Lease.Kind != events.KindSeat {
 				continue
 			}
@@ -63,7 +74,7 @@ func Tenures(all []events.Recorded, ttl time.Duration) (tenures map[string][]*Te
 			}
 			if len(known) > 0 {
 				before := known[len(known)-1]
-				before.Crashed = before.restartedBy(e)
+				before.Crashed = before.restartedBy(e) || e.Over.Dead() && ended[before.Owner]
 				if unseen := r.At.Sub(before.last); !before.released && !before.Crashed && unseen < before.ttl {
 					wrong("FLEET %d: %s is claimed by %s over %s, unseen for %v", r.Seq, e.Lease, e.Owner, before.Owner, unseen)
 				}

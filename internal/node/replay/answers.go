@@ -36,6 +36,15 @@ func (a answers) Copy(st events.Stream) projections.Copy { return a.views.Copy(s
 // Liveness implements graph.Leases: whether the process lived when the history ended, by the
 // broker's stamps.
 func (a answers) Liveness(owner events.Incarnation) events.Liveness {
+	var n projections.Node
+	_ = a.views.View(func(v projections.View) (err error) { // without the node, no end is known
+		n, _, err = v.Node(owner.NodeID())
+		return err
+	})
+	if n.EndOf(owner).Position != 0 {
+		return events.Lapsed
+	}
+
 	at, known := a.history.seen[owner]
 	if !known {
 		return events.LivenessUnknown

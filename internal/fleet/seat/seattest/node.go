@@ -27,6 +27,8 @@ type Config struct {
 	Sweep  time.Duration // default: 5 s
 	// DeadOwners is set, beside Local, on a node of a fleet.
 	DeadOwners *[]events.Incarnation
+	// Witness is the digest of the node's witness. Such a node reads the feature level as it starts.
+	Witness string
 	// Parts of each seat; made once the node itself is put together.
 	Parts func(*Node) []component.Part
 	// Renewed is told what the host tells of renewed seats.
@@ -95,6 +97,11 @@ func (f *Fleet) Start(cfg Config) *Node {
 		n.Store = cfg.Store(n.Conn)
 	}
 	n.Shell = commands.New(NewLog(n.Store), f.Subjects, n.Self)
+	if cfg.Witness != "" {
+		if _, _, err := n.Shell.Company(f.tb.Context()); err != nil {
+			f.tb.Fatalf("read the feature level: %v", err)
+		}
+	}
 	n.Cursors = n.Shell.Cursors(broker.NewMailboxes(n.Store))
 	n.logClock = broker.NewLogClock(n.Store.Stream(events.StreamFleet), n.Clock.Now, f.TTL)
 	n.Host = f.host(n, cfg)
@@ -123,7 +130,7 @@ func (f *Fleet) host(n *Node, cfg Config) *seat.Host {
 	c := seat.Config{
 		NodeID: cfg.ID, Facts: events.NodeFacts{Roles: []string{events.RoleSeats}, Labels: cfg.Labels},
 		TTL: f.TTL, SweepInterval: 5 * time.Second, Limits: cfg.Limits, Local: cfg.Local, RunsSeats: !cfg.Watches,
-		Protocol: cmp.Or(cfg.Protocol, seat.Protocol), DeadOwners: cfg.DeadOwners,
+		Protocol: cmp.Or(cfg.Protocol, seat.Protocol), DeadOwners: cfg.DeadOwners, Witness: cfg.Witness,
 	}
 	if cfg.Watches {
 		c.Facts.Roles = []string{"api"}
