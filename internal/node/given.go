@@ -28,6 +28,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/certs"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
+	"github.com/seat-tenure/tenure/internal/fleet/witness"
 	"github.com/seat-tenure/tenure/internal/history/archive/archiver"
 	"github.com/seat-tenure/tenure/internal/job/gitmirror"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -110,6 +111,8 @@ type Given struct {
 
 	server        *server.Server    // nil on an external broker
 	jetStream     *broker.JetStream // Store, unless that is in memory
+	witness       *witness.Witness  // nil for none
+	witnessDigest string
 	certificates  certs.Set
 	tracer        tracing.Tracer
 	spoolDir      string // for backups

@@ -48,7 +48,7 @@ type machine struct {
 func open(ctx context.Context, cfg nodeconfig.Config, doc *roster.Document, log *slog.Logger) (*machine, error) {
 	mint := func() (events.Incarnation, error) { return mintIncarnation(cfg.Node.ID) }
 	m := &machine{Given: Given{Config: cfg, Company: doc, Mint: mint, Log: log, Now: clock.System, Secrets: secret.Vault(cfg.Secrets)}, up: func() {}}
-	for _, step := range []func(context.Context) error{m.openArchive, m.checkBackups, m.openDir, m.refuseUnfinished, m.listen, m.listenForHooks, m.openGateway, m.openModels, m.openTracing, m.openLog, m.adoptRestore, m.openViews} {
+	for _, step := range []func(context.Context) error{m.openArchive, m.checkBackups, m.openDir, m.refuseUnfinished, m.listen, m.listenForHooks, m.openGateway, m.openModels, m.openTracing, m.startWitness, m.openLog, m.adoptRestore, m.openViews, m.awaitWitness} {
 		if err := step(ctx); err != nil {
 			m.close()
 			return nil, err

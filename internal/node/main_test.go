@@ -1,9 +1,11 @@
 package node_test
 
 import (
+	"context"
 	"os"
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/fleet/witness"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
@@ -13,6 +15,7 @@ import (
 // goroutines that nobody waited for.
 func TestMain(m *testing.M) {
 	subprocess.KeepIfAsked()
+	witness.RunIfAsked(context.Background())
 	for _, other := range []func() (int, bool){brokerCode, fleettest.AgentCode} {
 		if code, is := other(); is {
 			os.Exit(code)

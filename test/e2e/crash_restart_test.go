@@ -11,7 +11,8 @@ import (
 )
 
 // TestCrashRestart: with a TTL of ten minutes, a killed node has its seats and duties back three times, and waits the
-// fourth. A copy of its directory gets nothing, whether the node is suspended or dead.
+// fourth. A copy of its directory gets nothing, whether the node is suspended or dead. Its witness is killed too, or
+// it would free the leases for any successor.
 func TestCrashRestart(t *testing.T) {
 	t.Parallel()
 	url, dir := externalBroker(t), t.TempDir()
@@ -24,7 +25,7 @@ func TestCrashRestart(t *testing.T) {
 		n := start(dir)
 		n.await(startLimit, "msg=fast_restart_unavailable .*"+why)
 		n.await(startLimit, "msg=node_id_in_use")
-		n.Kill()
+		n.KillUnwitnessed()
 		if n.Log.Count("msg=(seat_attached|duty_claimed .*maintenance)") > 0 {
 			t.Errorf("%s: it took leases", why)
 		}
@@ -49,10 +50,10 @@ func TestCrashRestart(t *testing.T) {
 		if crashes == 0 {
 			n.Signal(syscall.SIGSTOP)
 			waits(copyOf("LOCK", "RUNS"), "copied") // with the ID of a directory in use it would not even start
-			n.Kill()
+			n.KillUnwitnessed()
 			waits(copyOf("LOCK", "RUNS", "ID"), "copied")
 		}
-		n.Kill()
+		n.KillUnwitnessed()
 	}
 	waits(dir, "crashed more than 3 times")
 }

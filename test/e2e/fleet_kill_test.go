@@ -15,11 +15,18 @@ import (
 )
 
 // exportOf is FLEET as an export of the node has it.
-func exportOf(t *testing.T, p *running) (fleet []events.Recorded) {
+func exportOf(t *testing.T, p *running) []events.Recorded {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "history.jsonl")
 	p.must(nil, "event", "export", "--file", path)
 	p.must(nil, "audit", "--file", path)
+
+	return fleetIn(t, path)
+}
+
+// fleetIn reads FLEET from an export.
+func fleetIn(t *testing.T, path string) (fleet []events.Recorded) {
+	t.Helper()
 	f, err := os.Open(path)
 	if err != nil {
 		t.Fatal(err)

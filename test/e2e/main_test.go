@@ -1,11 +1,13 @@
 package e2e_test
 
 import (
+	"context"
 	"os"
 	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/cmd/node/cli"
+	nodewitness "github.com/seat-tenure/tenure/internal/fleet/witness"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
@@ -15,6 +17,7 @@ import (
 // that nobody waited for.
 func TestMain(m *testing.M) {
 	subprocess.KeepIfAsked()
+	nodewitness.RunIfAsked(context.Background())
 	if len(os.Args) > 1 && strings.HasPrefix(os.Args[1], "demo-") { // nodes start it without their variables
 		cli.Main("")
 	}

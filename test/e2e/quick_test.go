@@ -19,6 +19,7 @@ var quick = []func(*testing.T){
 	TestAPIAsksForTokens,
 	TestThreeSignals,
 	TestFleetLosesANode,
+	TestWitnessWaitsForEveryKeeper,
 	TestCase4StoppedPastItsTTL,
 	TestCase15KilledInATurn,
 	TestApprovedCallIsMadeAtMostOnce,

@@ -3,6 +3,7 @@ package upgrade_test
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -175,5 +176,22 @@ func TestRollingUpgradeUnderMail(t *testing.T) {
 	}
 	c.upgrade("newer.yaml")
 	finishMail()
+	c.wantWitnessAtWork()
 	c.wantLegalHistory()
 }
+
+// wantWitnessAtWork kills a node that has run since before the level was raised. Its leases are claimed on its witness's word.
+func (c *cluster) wantWitnessAtWork() {
+	killed := c.nodes[0].stop(syscall.SIGKILL)
+	for _, seat := range relays {
+		c.insist("send " + seat + " --id witnessed --wait=2m")
+	}
+
+	eventually(c.t, "a claim rests on the end of "+killed.name, func() bool {
+		history, _ := c.nodes[1].try(c.t.Context(), current, "event export")
+		return claimAfterEnd.MatchString(history)
+	})
+	killed.start(current).ready()
+}
+
+var claimAfterEnd = regexp.MustCompile(`"over":\{[^}]*"ended":`)

@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/cmd/node/cli"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/fleet/witness"
 	"github.com/seat-tenure/tenure/internal/lib/launcher"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
@@ -112,6 +113,7 @@ func (b build) wayBack() build {
 
 func TestMain(m *testing.M) {
 	subprocess.KeepIfAsked()
+	witness.RunIfAsked(context.Background())
 
 	switch filepath.Base(os.Args[0]) {
 	case "tenure":

@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"context"
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/fleet/witness"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
@@ -11,5 +13,6 @@ import (
 // looks for goroutines that nobody waited for.
 func TestMain(m *testing.M) {
 	subprocess.KeepIfAsked()
+	witness.RunIfAsked(context.Background())
 	fleettest.Main(m)
 }

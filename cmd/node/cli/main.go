@@ -15,6 +15,7 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/seat-tenure/tenure/internal/fleet/witness"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
@@ -22,6 +23,7 @@ import (
 func Main(stamped string) {
 	version = stamped
 	subprocess.KeepIfAsked() // this process may be the keeper of a runner's program
+	witness.RunIfAsked(context.Background())
 	os.Exit(mainCode())
 }
 

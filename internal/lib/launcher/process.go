@@ -11,7 +11,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
 	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -64,7 +68,7 @@ func Run(tb testing.TB, cmd *exec.Cmd, lines int) *Process {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() {
-		p.Kill()
+		p.KillUnwitnessed()
 		if tb.Failed() {
 			tb.Logf("log of %v:\n%s", cmd.Args, p.Log.tail(lines))
 		}
@@ -118,6 +122,22 @@ func (p *Process) Signal(s syscall.Signal) error { return p.Cmd.Process.Signal(s
 func (p *Process) Kill() {
 	_ = p.Signal(syscall.SIGKILL) // it may have ended
 	<-p.done
+}
+
+// KillUnwitnessed is Kill for a node and its witness, as when their machine is lost: no other node hears of it.
+func (p *Process) KillUnwitnessed() {
+	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", p.Cmd.Process.Pid))
+	for _, list := range lists {
+		children, _ := os.ReadFile(list) // threads and processes may end meanwhile
+		for child := range strings.FieldsSeq(string(children)) {
+			command, _ := os.ReadFile("/proc/" + child + "/cmdline")
+			ours := !p.Ended() // afterwards the number may be another process's
+			if pid, err := strconv.Atoi(child); err == nil && ours && bytes.HasPrefix(command, []byte("tenure-witness\x00")) {
+				_ = syscall.Kill(pid, syscall.SIGKILL)
+			}
+		}
+	}
+	p.Kill()
 }
 
 // KillGroup is Kill for a process that was started with Setpgid, and for its children in that group.

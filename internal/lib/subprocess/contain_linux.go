@@ -27,6 +27,9 @@ func isolateKeeper() error {
 	return nil
 }
 
+// hideMemory closes this process's memory and descriptors to the other processes of its user.
+func hideMemory() error { return unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) }
+
 func socketPair() ([2]int, error) {
 	return unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 }

@@ -3,6 +3,7 @@
 package subprocess
 
 import (
+	"errors"
 	"os"
 	"slices"
 	"strconv"
@@ -55,6 +56,9 @@ func landlockABI() (int, error) { return 0, ErrCannotConfine }
 func (ruleset) fork(func() (int, error), bool, <-chan struct{}) (int, error) {
 	return 0, ErrCannotConfine
 }
+
+// This build starts no witness.
+func hideMemory() error { return errors.ErrUnsupported }
 
 // abandoned cannot be known here, so the input counts as read.
 func abandoned(*os.File) bool { return false }

@@ -175,7 +175,9 @@ func (c *Child) watch() {
 	case c.leave.Load():
 		c.memory.unwaited(c.run, c.keeper.cmd.Process)
 	default:
-		_ = c.keeper.cmd.Wait()
+		if c.keeper.cmd.Wait() != nil && !c.clean { // its report will never come, and the node should know that
+			c.memory.witness.Load().kill()
+		}
 	}
 	if !told {
 		c.started <- errors.New("this binary does not act as a keeper: its main must call child.KeepIfAsked first")

@@ -4,6 +4,7 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"os"
 	"slices"
 	"testing"
 )
@@ -81,3 +82,38 @@ func LimitLandlock(t *testing.T, abi int) {
 	maxABI = abi
 	t.Cleanup(func() { maxABI = before })
 }
+
+// Abandon closes what the death of this process would close, of the witness and of these programs.
+func (w *Witness) Abandon(children ...*Child) {
+	w.of.witness.Store(nil)
+	_ = w.reports.Close()
+	for _, c := range children {
+		_ = c.pipes.control.Close()
+	}
+}
+
+func (w *Witness) Process() *os.Process { return w.process }
+
+// Keeper returns the process of the program's keeper.
+func (c *Child) Keeper() *os.Process { return c.keeper.cmd.Process }
+
+// Announce tells the witness of a run that never ends.
+func (w *Witness) Announce() { w.announce() }
+
+// KillIdleKeepers kills the keepers that wait for a program, and returns their number.
+func (s *Started) KillIdleKeepers() int {
+	for _, k := range s.pool.idle {
+		_ = k.cmd.Process.Kill()
+		_, _ = k.conn.Read(make([]byte, 1)) // until it has ended
+	}
+
+	return len(s.pool.idle)
+}
+
+// OpenPool is the beginning of ReuseKeepers.
+func (s *Started) OpenPool() { s.pool.expire(true) }
+
+var (
+	AllEnded   = allEnded
+	NewMessage = newMessage
+)

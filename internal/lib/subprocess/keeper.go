@@ -37,7 +37,7 @@ const keeperName = "tenure-keeper"
 const keeperSocket = 3
 
 // The pipes that come with each program, after its own three. They are new each time, so that no order or report
-// can be taken for another program's. The files for a Network follow them.
+// can be taken for another program's. The files for a Network follow them, and then the pipe of the witness.
 const (
 	keeperControl = 3 // reads: orders of the node; closed means that the node is dead
 	keeperStatus  = 4 // writes: what happened, one line each
@@ -120,10 +120,13 @@ func serve() {
 }
 
 func receivePipes() ([]int, error) {
-	rights := make([]byte, unix.CmsgSpace(4*(keeperPipes+listenFiles)))
-	_, n, _, _, err := unix.Recvmsg(keeperSocket, make([]byte, 1), rights, recvFlags)
+	rights := make([]byte, unix.CmsgSpace(4*(keeperPipes+listenFiles+1)))
+	_, n, flags, _, err := unix.Recvmsg(keeperSocket, make([]byte, 1), rights, recvFlags)
 	if err != nil {
 		return nil, err
+	}
+	if flags&unix.MSG_CTRUNC != 0 { // the last one would be taken for the witness's
+		return nil, unix.EMFILE
 	}
 	fds, err := parseRights(rights[:n])
 	if platform.Portable {
@@ -150,6 +153,7 @@ func keep(t terms, fds []int, changed <-chan os.Signal, unfit error) {
 	k := &keeper{status: os.NewFile(uintptr(fds[keeperStatus]), "status"), lease: lease}
 	k.wrapped = t.Wrapped
 	defer k.status.Close()
+	fds, ended := witnessOf(t, fds)
 	done := make(chan struct{})
 	defer close(done)
 	files := slices.Concat(fds[:keeperControl], fds[keeperPipes:]) // of the program
@@ -166,6 +170,7 @@ func keep(t terms, fds []int, changed <-chan os.Signal, unfit error) {
 			k.kill()
 			<-time.After(killAgain)
 		}
+		ended()
 		k.say(statusFailed, err)
 		return
 	}
@@ -173,6 +178,8 @@ func keep(t terms, fds []int, changed <-chan os.Signal, unfit error) {
 	k.leader = process{pid: k.program, start: p.start}
 	k.say(statusUp, k.program, p.start)
 	k.run(changed, readOrders(control, done))
+	ended() // first, because the node may discard a keeper that is clean
+	k.say(statusClean)
 }
 
 // prepare makes the process fit to keep, before there is anything to keep.
@@ -249,7 +256,6 @@ func (k *keeper) run(changed <-chan os.Signal, orders <-chan order) {
 			k.reap()
 		}
 		if k.empty {
-			k.say(statusClean)
 			return
 		}
 		// What outlives its program is not waited for.

@@ -64,7 +64,7 @@ func (r ruleset) handled() (attr unix.LandlockRulesetAttr) {
 // user, the thread keeps the capabilities that it needs for that, and the change drops them.
 func (r ruleset) fork(start func() (int, error), changesUser bool, done <-chan struct{}) (pid int, err error) {
 	// The thread is in the program's domain, so the program could otherwise open the keeper's memory through it.
-	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
+	if err := hideMemory(); err != nil {
 		return 0, fmt.Errorf("protect its keeper: %w", err)
 	}
 

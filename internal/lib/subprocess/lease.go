@@ -84,12 +84,18 @@ func send(control *os.File, order []byte) {
 type order [9]byte
 
 func newOrder(what byte, until time.Duration) []byte {
-	return binary.LittleEndian.AppendUint64([]byte{what}, uint64(until))
+	return newMessage(what, uint64(until))
+}
+
+func newMessage(what byte, number uint64) []byte {
+	return binary.LittleEndian.AppendUint64([]byte{what}, number)
 }
 
 func (o order) what() byte { return o[0] }
 
-func (o order) until() time.Duration { return time.Duration(binary.LittleEndian.Uint64(o[1:])) }
+func (o order) number() uint64 { return binary.LittleEndian.Uint64(o[1:]) }
+
+func (o order) until() time.Duration { return time.Duration(o.number()) }
 
 // sinceBoot is a clock that the node and its keepers share. It also runs while the machine is suspended.
 func sinceBoot() time.Duration {

@@ -1,6 +1,7 @@
 package subprocess_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
@@ -8,5 +9,10 @@ import (
 
 func TestMain(m *testing.M) {
 	subprocess.KeepIfAsked()
+	if node, proof, is := subprocess.AsWitness(); is {
+		fmt.Fprintln(node, "up")
+		fmt.Fprintln(node, <-proof)
+		return
+	}
 	m.Run()
 }

@@ -72,10 +72,19 @@ func startKeeper(env, title []string) (*keeperProcess, error) {
 }
 
 // launch hands the keeper a program and its pipes. After an error the program has not started.
-func (k *keeperProcess) launch(t terms, pipes []*os.File) error {
+func (k *keeperProcess) launch(t terms, pipes []*os.File, w *Witness) (err error) {
 	fds := make([]int, len(pipes))
 	for i, f := range pipes {
 		fds[i] = int(f.Fd())
+	}
+	if w != nil {
+		t.Witnessed = w.announce()
+		fds = append(fds, w.fd)
+		defer func() {
+			if err != nil {
+				report(w.fd, reportEnd, t.Witnessed)
+			}
+		}()
 	}
 	_ = k.conn.SetWriteDeadline(time.Now().Add(StartLimit))
 	if _, _, err := k.conn.WriteMsgUnix([]byte{0}, unix.UnixRights(fds...), nil); err != nil {
@@ -162,9 +171,10 @@ func (p *keeperPool) put(k *keeperProcess) {
 
 // assignKeeper finds the program a keeper, and has that start it.
 func (c *Child) assignKeeper(m Mark, t terms, pipes []*os.File) (err error) {
+	w := c.memory.witness.Load()
 	if c.keeper = c.memory.pool.get(m); c.keeper != nil {
 		// This keeper lacks the run's mark, so only the file tells a successor whose processes are below it.
-		if c.memory.begin(c.run, c.keeper.process) == nil && c.keeper.launch(t, pipes) == nil {
+		if c.memory.begin(c.run, c.keeper.process) == nil && c.keeper.launch(t, pipes, w) == nil {
 			c.reusable.Store(true)
 			return nil
 		}
@@ -175,7 +185,8 @@ func (c *Child) assignKeeper(m Mark, t terms, pipes []*os.File) (err error) {
 		return err
 	}
 	defer c.keeper.conn.Close()
-	_, _ = c.memory.begin(c.run, c.keeper.process), c.keeper.launch(t, pipes) // watch reports either failure
+	_ = c.memory.begin(c.run, c.keeper.process) // watch reports either failure
+	_ = c.keeper.launch(t, pipes, w)
 	return nil
 }
 

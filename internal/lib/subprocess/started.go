@@ -23,9 +23,10 @@ import (
 // killed. The zero value has no directory.
 type Started struct {
 	// Lasts is set before the first run; nil: programs belong to no lease.
-	Lasts  Lasts
-	leased leased
-	pool   keeperPool
+	Lasts   Lasts
+	leased  leased
+	pool    keeperPool
+	witness atomic.Pointer[Witness] // nil for none
 
 	dir  string
 	boot string

@@ -2,7 +2,7 @@
 //
 // Each program has a keeper: a small process that ends the program, and all that the program has started,
 // when the node dies. Started remembers every program until nothing of it runs any more. What cannot be
-// ended is reported as ErrAlive, never guessed.
+// ended is reported as ErrAlive, never guessed. A Witness outlives the node, and proves that all of them have ended with it.
 //
 // Its guarantees need Linux: parent-death signals, child subreapers, pidfds. A program that changes its
 // user id may be beyond this process's right to signal it, which ends as ErrAlive.

@@ -22,6 +22,9 @@ type terms struct {
 	Group     string // control group
 	Memory    uint64 // limit of each process, where there is no group; 0: none
 
+	// Witnessed is the number under which the keeper reports the end, 0 without a witness. It gets the pipe for that last.
+	Witnessed uint64
+
 	// A confined program has one of these.
 	Wrapped  bool // Path is bwrap
 	Landlock *ruleset
