@@ -14,8 +14,11 @@ import (
 const NameConfirm = "confirm_call"
 
 // maxDenials is how often people are asked about the possible repeats of one tool without an answer that helps the work on.
-// An agent that never reads why, and always finds new words, would have them asked for ever.
+// An agent that never reads why, and always finds new words, would have them asked for ever. A program's Wording may have one
+// more for each of its calls.
 const maxDenials = 10
+
+const whyNewWords = "the program words it anew each time. Let it call list_tools, so that it resumes after a decision"
 
 type confirmed struct{}
 
@@ -26,7 +29,7 @@ func Confirmed(ctx context.Context) context.Context { return context.WithValue(c
 // repeated exactly. The repeat gets the recorded result. If there is none, and for any other call of a tool that has an
 // open call, a person decides.
 //
-// A call that differs only in its Wording gets the result too. It may have been meant as another, so the record stays open.
+// A call that differs only in its Wording gets the result too. That rests on a person's word, so the record stays open.
 //
 // Its methods may be called from several goroutines.
 type Earlier struct {
@@ -36,6 +39,7 @@ type Earlier struct {
 	mu       sync.Mutex // guards what follows
 	left     []Past     // not yet repeated
 	replayed []Past     // their results have answered calls
+	vouched  []Past     // calls of this run that were answered as made, although it is not known which record is theirs
 }
 
 // NewEarlier returns what answers the calls of run from these records.
@@ -59,6 +63,8 @@ type Match struct {
 
 	Confirmed bool // Value only says that a person has found the call made
 	Unlisted  bool // see Past
+
+	vouched bool
 }
 
 // Match returns what would become of a call.
@@ -75,9 +81,7 @@ func (e *Earlier) Take(ctx context.Context, t Tool, args json.RawMessage) Match 
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	m, i := e.match(ctx, t, args)
-	if i >= 0 {
-		e.close(t, i, m.Value != nil, args)
-	}
+	e.use(t, args, m, i)
 
 	return m
 }
@@ -96,7 +100,7 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 			return Match{Again: &p}, i
 		}
 
-		return e.answer(t, p, args), i
+		return answer(t, p), i
 	}
 	if i := find(func(p Past) bool { return p.Outcome == events.CallRefused }); i >= 0 {
 		return Match{Denied: new(e.left[i])}, -1
@@ -104,50 +108,52 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 	if !t.Recorded() || ctx.Value(confirmed{}) != nil { // a tool that only reads has records for its totals
 		return Match{}, find(Past.open)
 	}
-	if i := e.reworded(t, args); i >= 0 {
-		return e.answer(t, e.left[i], args), i
+	if m, i := e.reworded(t, args); m.Value != nil {
+		return m, i
 	}
 
-	denied := slices.DeleteFunc(slices.Clone(e.left), func(p Past) bool { return p.Tool != t.Name || p.Outcome != events.CallRefused })
+	denied := slices.DeleteFunc(callsOf(t.Name, e.left), func(p Past) bool { return p.Outcome != events.CallRefused })
 	lent := slices.DeleteFunc(slices.Clone(e.replayed), func(p Past) bool { return !p.lent })
-	open := slices.DeleteFunc(slices.Concat(lent, e.left), func(p Past) bool { return p.Tool != t.Name || !p.open() })
-	if len(open) > 0 && len(denied) >= maxDenials {
+	open := slices.DeleteFunc(callsOf(t.Name, slices.Concat(lent, e.left)), func(p Past) bool { return !p.open() })
+	switch {
+	case len(open) > 0 && len(denied) >= maxDenials:
 		return Match{Denied: &denied[len(denied)-1]}, -1
+	case len(open) > 0 && e.wording.denials(t.Name) > maxDenials+len(callsOf(t.Name, slices.Concat(e.replayed, e.left))):
+		return Match{Denied: &Past{Why: whyNewWords}}, -1
 	}
 
 	return Match{Open: open}, -1
 }
 
-// answer gives a call the result of p. If that could as well be another call's, it only says that the call was made.
-// The caller holds mu.
-func (e *Earlier) answer(t Tool, p Past, args json.RawMessage) Match {
-	call := Past{Tool: t.Name, Args: args}
-	if p.Same != SameCall(t.Name, args) && e.wording.inDoubt(p, e.fitting(slices.Concat(e.replayed, e.left), call), call) {
-		p.Value = nil
-	}
-
+// answer gives a call the result of p.
+func answer(t Tool, p Past) Match {
 	return Match{Value: noted(t, p), Confirmed: len(p.Value) == 0, Unlisted: p.Unlisted}
 }
 
-// reworded returns the index of the record with a result that a call repeats in other words, or -1. The caller holds mu.
-func (e *Earlier) reworded(t Tool, args json.RawMessage) int {
-	same := SameCall(t.Name, args)
-	if slices.ContainsFunc(e.left, func(p Past) bool { return p.Same == same && p.open() }) { // it repeats that one
-		return -1
+// reworded answers a call that repeats another in other words, and returns the index of that record, or -1. Each record and
+// each denial answers one call in a run, since the program may mean two that are alike. The caller holds mu.
+func (e *Earlier) reworded(t Tool, args json.RawMessage) (Match, int) {
+	if len(e.wording) == 0 {
+		return Match{}, -1
 	}
 
-	call := Past{Tool: t.Name, Args: args}
-	near := e.wording.nearest(e.fitting(e.left, call), call)
-	if len(near) == 0 || !near[0].hasResult() {
-		return -1
+	call := shapeOf(Past{Tool: t.Name, Args: args})
+	isOriginal := func(p Past) bool { return p.open() && p.hasResult() && e.wording.repeats(call, p) }
+	if i := slices.IndexFunc(e.left, isOriginal); i >= 0 {
+		return answer(t, e.left[i]), i
 	}
 
-	return slices.IndexFunc(e.left, near[0].Is)
-}
+	vouched := callsOf(t.Name, e.vouched)
+	used := slices.ContainsFunc(e.replayed, isOriginal) || slices.ContainsFunc(vouched, func(p Past) bool { return e.wording.repeats(call, p) })
+	unrepeated := slices.DeleteFunc(callsOf(t.Name, e.left), func(p Past) bool { return !p.open() })
+	if used || len(vouched) >= len(unrepeated) || !e.wording.denies(call, "") {
+		return Match{}, -1
+	}
 
-// fitting returns the open calls that call may repeat in other words.
-func (e *Earlier) fitting(calls []Past, call Past) []Past {
-	return slices.DeleteFunc(slices.Clone(calls), func(p Past) bool { return !p.open() || !e.wording.covers(p, call) })
+	m := answer(t, Past{})
+	m.vouched = true
+
+	return m, -1
 }
 
 // Made answers a call that a rule now stops, or that now needs approval, if the agent made it before. Otherwise it would be
@@ -157,26 +163,32 @@ func (e *Earlier) Made(ctx context.Context, t Tool, args json.RawMessage) Match 
 	defer e.mu.Unlock()
 	same := SameCall(t.Name, args)
 	i := slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && !p.Approved && p.hasResult() })
-	if i < 0 && ctx.Value(confirmed{}) == nil {
-		i = e.reworded(t, args)
-	}
-	if i < 0 {
-		return Match{}
-	}
 
-	m := e.answer(t, e.left[i], args)
-	e.close(t, i, true, args)
+	var m Match
+	if i >= 0 {
+		m = answer(t, e.left[i])
+	} else if ctx.Value(confirmed{}) == nil {
+		m, i = e.reworded(t, args)
+	}
+	e.use(t, args, m, i)
 
 	return m
 }
 
-// close uses up a record. Several attempts may have made the call of a Once tool under the same ids, with one effect, so
-// their records go with it. The caller holds mu.
-func (e *Earlier) close(t Tool, i int, replayed bool, args json.RawMessage) {
+// use uses up what has answered a call: the record at i, or a denial. Several attempts may have made the call of a Once tool
+// under the same ids, with one effect, so their records go together. The caller holds mu.
+func (e *Earlier) use(t Tool, args json.RawMessage, m Match, i int) {
+	if m.vouched {
+		e.vouched = append(e.vouched, Past{Tool: t.Name, Args: args})
+	}
+	if i < 0 {
+		return
+	}
+
 	p := e.left[i]
 	p.lent = p.Same != SameCall(t.Name, args)
 	e.left = slices.Delete(e.left, i, i+1)
-	if replayed {
+	if m.Value != nil {
 		p.Unlisted = false
 		e.replayed = append(e.replayed, p)
 	}

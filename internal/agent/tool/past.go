@@ -42,11 +42,6 @@ func SameCall(name string, args json.RawMessage) string {
 	return events.DigestAll(name, canonical(args))
 }
 
-// Is reports whether p and q are records of one call.
-func (p Past) Is(q Past) bool {
-	return p.Same == q.Same && p.At.Equal(q.At) && p.Outcome == q.Outcome
-}
-
 func (p Past) hasResult() bool {
 	return p.Outcome == events.CallMade && (len(p.Value) > 0 || p.Why == whyConfirmed)
 }

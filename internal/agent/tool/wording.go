@@ -1,170 +1,149 @@
 package tool
 
 import (
-	"cmp"
-	"encoding/json"
-	"maps"
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
 )
 
-// Wording has, by tool, the parts in which a program's calls have differed although a person found them to be the same
-// call. The program runs again after each decision, so without that it would never get past a timestamp.
-type Wording map[string][]Part
+// Wording has the calls of a program that people have denied because they were made already, in other words. The program
+// runs again after each decision, so without that it would never get past a timestamp.
+//
+// Nothing is guessed. Two calls count as one only if a denial says so, or if they differ in numbers that must be wording.
+type Wording []Denial
+
+// A Denial says that a call repeats one of its tool's open calls.
+type Denial struct {
+	Tool  string  `json:"tool"`
+	Call  Shape   `json:"call"`
+	Loose []Place `json:"loose,omitempty"` // the numbers that it shows to be wording
+
+	// Of is the Same of the call that it repeats, or "" if it could be several.
+	Of       string `json:"of,omitempty"`
+	Confirms bool   `json:"confirms,omitempty"` // that call had no result
+}
 
 // whyConfirmed is what Deny notes on a call. Jobs keep this text, so its words must stay.
 const whyConfirmed = "A person has confirmed that this call was made."
 
-// A distance says how far a call is from an earlier one.
-type distance struct {
-	Past
-	beyond    []Part   // the differences that are not wording
-	arguments int      // that have such a difference, unless their text is written anew each time
-	kept      []string // its numbers that the call has too
-	lacking   int      // its other numbers
-	reworded  bool     // the text around the numbers differs
-}
-
-func (w Wording) distance(p, call Past) distance {
-	parts, kept := differences(p, call)
-	d := distance{Past: p, kept: kept}
-	arguments := map[string]bool{}
-	for _, part := range parts {
-		if part.Number == 0 {
-			d.reworded = true
-		} else {
-			d.lacking++
-		}
-		if slices.Contains(w[p.Tool], part) {
-			continue
-		}
-
-		d.beyond = append(d.beyond, part)
-		if !slices.Contains(w[p.Tool], Part{Argument: part.Argument}) {
-			arguments[part.Argument] = true
-		}
+// alike reports whether two calls differ in nothing but loose numbers.
+func (w Wording) alike(a, b Shape) bool {
+	if a.Text == "" || a.Text != b.Text {
+		return false
 	}
-	d.arguments = len(arguments)
 
-	return d
-}
-
-// overtakes reports whether d is of a later call than e, has a result, and shares with the new call all the numbers that e does.
-func (d distance) overtakes(e distance) bool {
-	lacks := func(number string) bool { return !slices.Contains(d.kept, number) }
-	otherText := slices.ContainsFunc(d.beyond, func(part Part) bool { return part.Number == 0 })
-	asNear := !otherText && d.arguments <= e.arguments && len(e.kept) > 0 && !slices.ContainsFunc(e.kept, lacks)
-
-	return d.hasResult() && d.At.After(e.At) && asNear
-}
-
-// covers reports whether call is p in other words.
-func (w Wording) covers(p, call Past) bool {
-	return p.Tool == call.Tool && len(w[p.Tool]) > 0 && p.Args != nil && len(w.distance(p, call).beyond) == 0
-}
-
-// replaces reports whether r may have been made in place of p, whose outcome was unknown. If both had a result, one would be
-// left over, and another call could get it without being made.
-func (w Wording) replaces(r, p Past) bool {
-	return r.hasResult() && r.At.After(p.At) && (w.covers(r, p) || w.covers(p, r))
-}
-
-// nearest returns the open calls that call may repeat, the likeliest first.
-func (w Wording) nearest(open []Past, call Past) (all []distance) {
-	// A call whose arguments are gone is far from every call, so it would never be chosen before a result that is taken.
-	someUnseen := slices.ContainsFunc(open, func(p Past) bool { return p.Args == nil })
-	for _, p := range open {
-		taken := p.lent && someUnseen && !w.covers(p, call)
-		if p.Resembles == nil && !taken {
-			all = append(all, w.distance(p, call))
+	for place, number := range a.Numbers {
+		isLoose := func(d Denial) bool { return slices.Contains(d.Loose, place) }
+		if b.Numbers[place] != number && !slices.ContainsFunc(w, isLoose) {
+			return false
 		}
 	}
 
-	// A later call may have taken the place of one without a result. A person would then find that one made.
-	all = slices.DeleteFunc(slices.Clone(all), func(d distance) bool {
-		return !d.hasResult() && slices.ContainsFunc(all, func(e distance) bool { return e.overtakes(d) || w.replaces(e.Past, d.Past) })
-	})
+	return true
+}
 
-	unseen := func(d distance) int { return 1 - min(len(d.Args), 1) }
-	slices.SortStableFunc(all, func(d, e distance) int {
-		if order := cmp.Or(d.arguments-e.arguments, unseen(d)-unseen(e), len(e.kept)-len(d.kept), d.lacking-e.lacking); order != 0 {
-			return order
+// repeats reports whether call is p in other words.
+func (w Wording) repeats(call Shape, p Past) bool {
+	return w.alike(call, shapeOf(p)) || (p.Same != "" && w.denies(call, p.Same))
+}
+
+// denies reports whether a person has denied call as a repeat of the one with this Same.
+func (w Wording) denies(call Shape, of string) bool {
+	return slices.ContainsFunc(w, func(d Denial) bool { return d.Of == of && w.alike(call, d.Call) })
+}
+
+// IfDenied returns what a denial of call would show. open is that of its Match, and closed has the work's other calls. It
+// returns nil if the run has repeated all open calls already, so that call can be none of them.
+func (w Wording) IfDenied(call Past, open, closed []Past) *Denial {
+	candidates := slices.DeleteFunc(slices.Clone(open), func(p Past) bool { return p.lent })
+	if len(candidates) == 0 {
+		return nil
+	}
+
+	d := Denial{Tool: call.Tool, Call: shapeOf(call)}
+	d.Loose = w.loosened(d.Call, slices.Concat(candidates, callsOf(call.Tool, closed)))
+	if p, certain := append(slices.Clip(w), d).original(d.Call, candidates); certain {
+		d.Of = p.Same
+		d.Confirms = !p.hasResult()
+	}
+
+	return &d
+}
+
+// loosened returns the places that must be wording if call is one of made.
+//
+// Suppose that a place tells calls apart, as an order's number does. Then each value that was denied there is a call of its
+// own. If no call in made has that value there, it must be one of those that have another text. So once there are more such
+// values than such calls, the place cannot tell calls apart.
+func (w Wording) loosened(call Shape, made []Past) (loose []Place) {
+	shapes := make([]Shape, len(made))
+	for i, p := range made {
+		shapes[i] = shapeOf(p)
+	}
+
+	for place, number := range call.Numbers {
+		values := map[string]bool{number: true}
+		for _, d := range w {
+			if value, has := d.Call.Numbers[place]; has {
+				values[value] = true
+			}
 		}
 
-		return sharedWords(e.Past, call) - sharedWords(d.Past, call)
-	})
+		otherTexts := 0
+		for _, s := range shapes {
+			if value, has := s.Numbers[place]; has {
+				delete(values, value)
+			} else {
+				otherTexts++
+			}
+		}
 
-	return all
-}
-
-// inDoubt reports whether nothing but free words says that call repeats p, and not another of these calls.
-func (w Wording) inDoubt(p Past, calls []Past, call Past) bool {
-	d := w.distance(p, call)
-	return d.reworded && slices.ContainsFunc(calls, func(q Past) bool { return q.Same != p.Same && len(w.distance(q, call).kept) >= len(d.kept) })
-}
-
-// A Question is what a person is asked about a program's call.
-type Question struct {
-	Args    json.RawMessage // of the call to approve or deny
-	Repeats Past            // the open call that a denial means, or zero
-	Guessed bool            // it may mean another too, so a denial does not show that this one was made
-}
-
-// Question returns what to ask about a call that may repeat one of open. That is the call itself, until a denial has shown that
-// the program rewords. From then on, an unknown outcome that the call could not settle comes first, in its own arguments.
-func (w Wording) Question(open []Past, call Past) Question {
-	near := w.nearest(open, call)
-	if len(near) == 0 {
-		return Question{Args: call.Args}
-	}
-
-	first := near[0].Past
-	guessed := len(near) > 1 && first.Args != nil && first.Same != SameCall(call.Tool, call.Args)
-	for i, d := range near {
-		newest := !slices.ContainsFunc(near, func(e distance) bool { return e.hasResult() && e.At.After(d.At) })
-		likely := i == 0 || (newest && d.arguments == near[0].arguments)
-		unsettled := !d.hasResult() && d.Args != nil && likely
-		if guessed && unsettled && len(w[call.Tool]) > 0 {
-			return Question{Args: d.Args, Repeats: d.Past}
+		if len(values) > otherTexts {
+			loose = append(loose, place)
 		}
 	}
+	slices.Sort(loose)
 
-	return Question{Args: call.Args, Repeats: first, Guessed: guessed}
+	return loose
 }
 
-// Deny returns the wording and the calls once a person has found that call repeats calls[i], or none of them if i is -1.
-// guessed is that of the Question.
-func (w Wording) Deny(calls []Past, i int, guessed bool, call Past) (Wording, []Past) {
-	if i < 0 {
-		i = len(calls)
-		calls = append(calls, call)
+// original returns the candidate that a denied call repeats.
+func (w Wording) original(call Shape, candidates []Past) (_ Past, certain bool) {
+	likely := slices.DeleteFunc(slices.Clone(candidates), func(p Past) bool { return !w.repeats(call, p) })
+	if i := slices.IndexFunc(likely, Past.hasResult); i >= 0 {
+		return likely[i], true
 	}
-	p := &calls[i]
-	next := Wording{}
-	maps.Copy(next, w)
+	if len(likely) == 0 {
+		likely = candidates
+	}
 
-	if p.hasResult() && w.covers(*p, call) { // another call took that result, and must come before a person
-		delete(next, call.Tool)
-		return next, append(calls, Past{Tool: call.Tool, At: call.At, Outcome: events.CallRefused, Why: call.Why})
-	}
-	if p.Args == nil {
-		p.Same = call.Same
-		p.Args = call.Args
-	}
-	if !p.hasResult() && !guessed {
+	p := likely[0]
+	differs := func(q Past) bool { return q.Same != p.Same }
+	mayReplace := func(q Past) bool { return differs(q) && q.At.After(p.At) } // it may have been approved because p was not made
+
+	return p, p.Same != "" && !slices.ContainsFunc(likely, differs) && !slices.ContainsFunc(candidates, mayReplace)
+}
+
+// Deny returns the wording and the calls after a denial. The call that it repeats is then known to have been made.
+func (w Wording) Deny(d Denial, calls []Past) (Wording, []Past) {
+	calls = slices.Clone(calls)
+	unsettled := func(p Past) bool { return p.Same == d.Of && p.open() && !p.hasResult() }
+	if i := slices.IndexFunc(calls, unsettled); d.Confirms && i >= 0 {
+		p := &calls[i]
 		p.Unlisted = p.Outcome != events.CallMade
 		p.Outcome = events.CallMade
 		p.Why = whyConfirmed
 	}
 
-	next[call.Tool] = slices.Concat(w[call.Tool], w.distance(*p, call).beyond)
-	for k, q := range calls {
-		if q.Why == whyConfirmed && slices.ContainsFunc(calls, func(r Past) bool { return next.replaces(r, q) }) {
-			calls[k].Outcome = events.CallUnknown
-			calls[k].Why = ""
-		}
-	}
+	return append(slices.Clip(w), d), calls
+}
 
-	return next, calls
+// denials counts those of one tool.
+func (w Wording) denials(name string) int {
+	return len(slices.DeleteFunc(slices.Clone(w), func(d Denial) bool { return d.Tool != name }))
+}
+
+// callsOf returns those of calls that are of one tool.
+func callsOf(name string, calls []Past) []Past {
+	return slices.DeleteFunc(slices.Clone(calls), func(p Past) bool { return p.Tool != name })
 }

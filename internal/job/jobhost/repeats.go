@@ -33,6 +33,9 @@ func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 	case a.runsAgain(e):
 		r.Rerun = a.rerun()
 		r.Wording = a.turn.Wording
+		if a.requested != nil && a.requested.Tool != tool.NameAsk { // a question needs its id
+			r.IfDenied = r.Wording.IfDenied(tool.Past{Tool: a.requested.Tool, Args: json.RawMessage(a.text)}, a.doubt.Open, e.Closed)
+		}
 		calls = slices.Concat(e.Closed, calls)
 	case r.Anew:
 		calls = slices.Concat(a.callsOfEarlierTurns(), e.Closed, calls)
@@ -52,8 +55,6 @@ func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 	}
 	if a.requested != nil && job.TraitsOf(a.requested.Kind).Judged {
 		r.Requested = tool.SameCall(a.requested.Tool, json.RawMessage(a.text))
-		r.Nearest = slices.IndexFunc(r.Calls(), a.question.Repeats.Is) + 1
-		r.Guessed = a.question.Guessed
 	}
 
 	return r
@@ -62,19 +63,6 @@ func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 // runsAgain reports whether the agent is to get this turn again after the decision; see runner.Rerun.
 func (a *attempt) runsAgain(e turn.TurnEnd) bool {
 	return a.doubt.Only && e.Reply.Messages == nil && !a.turn.Rewords && !a.turn.ListedTools
-}
-
-// chooseQuestion decides what a person is asked about a program that is to run again.
-func (a *attempt) chooseQuestion(e turn.TurnEnd) {
-	if !a.runsAgain(e) || a.requested.Tool == tool.NameAsk {
-		return
-	}
-
-	call := tool.Past{Tool: a.requested.Tool, Args: json.RawMessage(a.text)}
-	a.question = a.turn.Wording.Question(a.withoutOthers(a.doubt.Open), call)
-	if args, err := unambiguous(a.question.Args); err == nil { // a call that was made has passed that test
-		a.text = string(args)
-	}
 }
 
 // rerun returns what the agent was given in this turn.
@@ -130,10 +118,10 @@ func reopen(r jobstore.Repeats, j job.Record, args, value json.RawMessage) (_ to
 	decided := tool.Past{Tool: j.Tool, At: cmp.Or(j.Decided, j.Created), Same: r.Requested, Args: args, Value: value, Outcome: events.CallMade}
 	switch {
 	case j.Outcome == events.JobDenied && r.Doubted:
-		decided.Outcome, decided.Why = events.CallRefused, j.Why
-		if r.Rerun != nil && !j.Decided.IsZero() && j.Tool != tool.NameAsk { // a lapse says nothing, and a question needs its id
-			return r.Wording.Deny(open, r.Nearest-1, r.Guessed, decided)
+		if r.IfDenied != nil && !j.Decided.IsZero() { // a lapse says nothing
+			return r.Wording.Deny(*r.IfDenied, open)
 		}
+		decided.Outcome, decided.Why = events.CallRefused, j.Why
 
 		return r.Wording, append(open, decided)
 	case j.Outcome == events.JobUnknown:

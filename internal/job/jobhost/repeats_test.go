@@ -128,9 +128,8 @@ func (r *rig) payTwoOrders() (tried *atomic.Int64) {
 	return tried
 }
 
-// The first denial could mean either payment. The person is then asked about the second in its first words, and sees the other too.
-// She approves it, but the shop refuses, so only the program's own call is left to ask about.
-func TestAnUnknownOutcomeIsSettledInItsOwnArguments(t *testing.T) {
+// The program begins with the payment whose outcome is unknown. A denial confirms that one, and the other gets its result.
+func TestOneDenialSettlesAProgramWithATimestamp(t *testing.T) {
 	withRig(t, 15*time.Second, func(r *rig) {
 		tried := r.payTwoOrders()
 		r.takeOver()
@@ -139,15 +138,13 @@ func TestAnUnknownOutcomeIsSettledInItsOwnArguments(t *testing.T) {
 		r.takeOver()
 
 		id := r.jobAfter("q1")
-		r.must(r.decide(id, job.Deny))
-		id = r.jobAfter(job.FinishedID(id))
-		if j := r.job(id); !strings.Contains(string(j.Args.Bytes), "42 at 1") || !strings.Contains(j.Why, "41 at 1") {
-			r.t.Fatalf("the second question is about %s: %s", j.Args.Bytes, j.Why)
+		if j := r.job(id); !strings.Contains(string(j.Args.Bytes), "42 at 2") || !strings.Contains(j.Why, "42 at 1") {
+			r.t.Fatalf("the question is about %s: %s", j.Args.Bytes, j.Why)
 		}
 
-		r.must(r.decide(id, job.Approve))
-		if j := r.job(r.jobAfter(job.FinishedID(id))); !strings.Contains(string(j.Args.Bytes), "42 at 4") || tried.Load() != 3 {
-			r.t.Errorf("after %d tries, the third question is about %s", tried.Load(), j.Args.Bytes)
+		r.must(r.decide(id, job.Deny))
+		if done := r.completion(job.FinishedID(id)); done.Outcome != events.OutcomeDone || done.Next != "" || tried.Load() != 2 {
+			r.t.Errorf("after %d tries, the work is %s, and goes on in %q", tried.Load(), done.Outcome, done.Next)
 		}
 	})
 }

@@ -44,9 +44,8 @@ type attempt struct {
 	text      string   // its brief, question or arguments
 	releases  []func() // see occupy
 
-	doubt    turn.Doubt       // about the call that requested is for
-	question tool.Question    // what a person is asked about it
-	repeats  jobstore.Repeats // of the job that the turn resumes or continues
+	doubt   turn.Doubt       // about the call that requested is for
+	repeats jobstore.Repeats // of the job that the turn resumes or continues
 
 	lostCalls lostcalls.Calls // of the seat; see readLost
 	lostKey   []byte          // of their digests

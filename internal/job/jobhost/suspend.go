@@ -50,7 +50,6 @@ func (a *attempt) Commit(ctx context.Context, e turn.TurnEnd) error {
 
 // suspend creates the job that the agent asked for.
 func (a *attempt) suspend(ctx context.Context, e turn.TurnEnd) error {
-	a.chooseQuestion(e)
 	j, err := a.record(*a.requested, e)
 	if err != nil {
 		return err

@@ -25,10 +25,9 @@ type Repeats struct {
 	Doubted   bool       `json:"doubted,omitempty"`   // that call waits only because it may be a repeat
 	Anew      bool       `json:"anew,omitempty"`      // the agent may begin its work anew
 
-	Rerun   *runner.Rerun `json:"rerun,omitempty"` // nil if the agent is to read the job's result
-	Wording tool.Wording  `json:"wording,omitempty"`
-	Nearest int           `json:"nearest,omitempty"` // the place in Open, from 1, of the call that the requested one most likely repeats
-	Guessed bool          `json:"guessed,omitempty"` // see tool.Question
+	Rerun    *runner.Rerun `json:"rerun,omitempty"` // nil if the agent is to read the job's result
+	Wording  tool.Wording  `json:"denials,omitempty"`
+	IfDenied *tool.Denial  `json:"if_denied,omitempty"` // nil if a denial only refuses the call
 }
 
 // OpenCall is the stored form of an open call.

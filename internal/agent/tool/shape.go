@@ -1,0 +1,59 @@
+package tool
+
+import (
+	"encoding/json"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
+)
+
+// A Shape is a call, taken apart into its numbers and the text around them. So the time in "order 42 at 12:05" can be
+// ignored while the order is not. It has only digests, and is zero for a call whose arguments were not kept.
+type Shape struct {
+	Text    string           `json:"text"` // the tool and all its arguments, without their numbers
+	Numbers map[Place]string `json:"numbers,omitempty"`
+}
+
+// A Place is the nth number in one text of one argument of a tool. In another text, the nth number may mean something else.
+type Place string
+
+// maxNumbers bounds the places of an argument. Further numbers belong to its text.
+const maxNumbers = 32
+
+// word keeps a UUID, a date with its time, and an amount in one piece. A word that has a digit counts as a number.
+var word = lazy.Regexp(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|(?:\d{4}-\d\d-)?[[:alnum:]]+(?:[:.]\d+)*`)
+
+func shapeOf(p Past) Shape {
+	var arguments map[string]json.RawMessage
+	if json.Unmarshal(p.Args, &arguments) != nil {
+		return Shape{}
+	}
+
+	s := Shape{Numbers: map[Place]string{}}
+	var texts []string
+	for name, value := range arguments {
+		var numbers []string
+		text := events.DigestAll(p.Tool, name, word.ReplaceAllStringFunc(canonical(value), func(w string) string {
+			if len(numbers) == maxNumbers || !strings.ContainsFunc(w, unicode.IsDigit) {
+				return w
+			}
+			numbers = append(numbers, w)
+
+			return "0"
+		}))
+
+		texts = append(texts, text)
+		for i, number := range numbers {
+			s.Numbers[Place(text+"/"+strconv.Itoa(i))] = events.DigestAll(number)
+		}
+	}
+
+	slices.Sort(texts)
+	s.Text = events.DigestAll(append(texts, p.Tool)...)
+
+	return s
+}
