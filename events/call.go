@@ -78,7 +78,7 @@ type CallReturned struct {
 	Replayed bool `json:"replayed,omitempty"`
 }
 
-// WhyReplayed is what lists of calls say of a repeat that had no effect of its own. They list it as refused.
+// WhyReplayed is the reason that lists of calls give for a repeat that only got the earlier result. Its outcome there is refused.
 const WhyReplayed = "an earlier attempt made this call, and the agent got its result"
 
 func (e CallReturned) validate() error {

@@ -17,7 +17,7 @@ const (
 	AfreshMoved     = "its branch has moved since its checkpoint"
 	AfreshRefused   = "its work could not be pushed, and the base branch has moved since"
 	AfreshStartLost = "the base branch no longer has the commit from which its work started"
-	AfreshLevel     = "the work of the schedule's last run is in another conversation, and handing it on needs feature level 7"
+	AfreshLevel     = "starting from a failed job's work needs feature level 7"
 )
 
 // A Checkpoint is the content of the one blob that has a job's saved work.
@@ -97,6 +97,8 @@ func ForgetRefused(j Record) Record {
 	return j
 }
 
+const unlessChanged = "somebody has changed the branch or rewritten its base"
+
 // sayKept tells those who read why j has failed what becomes of its work.
 func sayKept(j Record) Record {
 	say := func(sentence string) { j.Why = strings.TrimSuffix(j.Why, ".") + ". " + sentence + "." }
@@ -109,7 +111,16 @@ func sayKept(j Record) Record {
 		if proposesOnSchedule(j) {
 			next = "The schedule's next run starts from it, unless a later run has already begun, or "
 		}
-		say("The saved work is kept for seven days. " + next + "somebody has changed the branch or rewritten its base")
+		say("The saved work is kept for seven days. " + next + unlessChanged)
+	}
+
+	return j
+}
+
+// SayNeedsLevel corrects what a job that has just failed says of its work, for a fleet below level 7.
+func SayNeedsLevel(j Record) Record {
+	if strings.HasSuffix(j.Why, unlessChanged+".") {
+		j.Why += " That needs feature level 7, so run `tenure fleet upgrade` first."
 	}
 
 	return j

@@ -121,8 +121,8 @@ func TestASchedulesNextRunStartsFromTheFailedOne(t *testing.T) {
 	}
 }
 
-// A holder of 0.6.0 would drop Checkpoint.From, without which an erasure misses the next run.
-func TestWorkStaysInItsConversationBelowLevelSeven(t *testing.T) {
+// A holder of 0.6.0 would drop Checkpoint.Inherited and From, without which an erasure misses the next run.
+func TestNoJobStartsFromAnothersWorkBelowLevelSeven(t *testing.T) {
 	var founded sync.Once
 	atLevelSix := func(t *testing.T, g *node.Given) {
 		t.Helper()
@@ -141,11 +141,12 @@ func TestWorkStaysInItsConversationBelowLevelSeven(t *testing.T) {
 	atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
 		d.revise("poll: 5s", "poll: 5s, propose: true")
 		d.cancel()
-		d.runNightly("1")
+		d.propose("t1", "chat:kim", "deps")
 		d.save(1, earlyWork)
 		d.fail()
+		d.expectReply(firstIssue, "That needs feature level 7")
 
-		d.runNightly("2")
+		d.propose("t2", "chat:kim", "deps")
 		d.expectRetry(d.current(), "main", "", job.AfreshLevel)
 	}, atLevelSix)
 }

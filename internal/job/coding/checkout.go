@@ -22,7 +22,7 @@ const skipIssueFor = 3 * skipFor
 // awaitCheckpointFor is how long a retry waits for a store that fails, before it starts afresh.
 const awaitCheckpointFor = 10 * time.Minute
 
-// handOverTimeout bounds one try at a handover, behind which all of the seat's queued jobs wait.
+// handOverTimeout bounds the reads of a handover, and its write. All of the seat's queued jobs wait behind them.
 const handOverTimeout = 2 * time.Minute
 
 // forgeFailure is why and when the forge, or the store of checkpoints, has last failed.
@@ -143,7 +143,7 @@ func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.Sa
 	if p.Blobs == nil || !saved || p.seat.Erasing(from.Baggage.Chain) {
 		return nil
 	}
-	if from.Conversation != j.Conversation && p.Shell.Level() < level.Seven { // a holder of 0.6.0 would drop From, which an erasure needs
+	if from.Key != j.Key && p.Shell.Level() < level.Seven { // a holder of 0.6.0 would drop Inherited and From, which an erasure needs
 		return p.recordCheckpoint(j, func(r *events.JobCheckpoint) { r.Afresh = job.AfreshLevel })
 	}
 
@@ -172,17 +172,17 @@ func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.Sa
 
 // handOver makes the checkpoint of from that of the next launch of j, which would start afresh at now. It may be repeated.
 func (p *placer) handOver(ctx context.Context, from, j job.Record, spec *events.SandboxSpec, now events.JobPush) (job.Checkpoint, error) {
-	ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
-	defer cancel()
+	reading, stopReading := context.WithTimeout(ctx, handOverTimeout)
+	defer stopReading()
 
-	own, version, err := p.readCheckpoint(ctx, j)
+	own, version, err := p.readCheckpoint(reading, j)
 	if err != nil {
 		return job.Checkpoint{}, fmt.Errorf("%w: %w", errCheckpointUnread, err)
 	}
 
 	stored := own
 	if from.Key != j.Key {
-		if stored, _, err = p.readCheckpoint(ctx, from); err != nil {
+		if stored, _, err = p.readCheckpoint(reading, from); err != nil {
 			return job.Checkpoint{}, fmt.Errorf("%w: %w", errCheckpointUnread, err)
 		}
 	}
@@ -203,7 +203,10 @@ func (p *placer) handOver(ctx context.Context, from, j job.Record, spec *events.
 		}
 	}
 
-	if err := p.swapCheckpoint(ctx, j, next, version); err != nil {
+	writing, stopWriting := context.WithTimeout(ctx, handOverTimeout)
+	defer stopWriting()
+
+	if err := p.swapCheckpoint(writing, j, next, version); err != nil {
 		return next, fmt.Errorf("%w: %w", errCheckpointUnread, err)
 	}
 

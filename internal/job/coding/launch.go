@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/logsafe"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -211,7 +212,7 @@ func (l *Launcher) Reported(ctx context.Context, r sandbox.Report) error {
 	case r.Event == sandbox.EventExpired:
 		ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 		defer cancel()
-		return l.seat.Update(ctx, key, func(j job.Record) (job.Record, bool, error) {
+		return l.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
 			return job.ReleaseSandbox(j), j.State == events.JobWaiting, nil
 		})
 	case !job.Runs(j):
@@ -298,8 +299,20 @@ func (l *Launcher) finish(ctx context.Context, launched job.Record, exit job.Exi
 func (l *Launcher) endLaunch(ctx context.Context, launched job.Record, end func(job.Record) job.Record) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	return l.seat.Update(ctx, launched.Key, func(j job.Record) (job.Record, bool, error) {
+	return l.update(ctx, launched.Key, func(j job.Record) (job.Record, bool, error) {
 		return end(j), job.Runs(j) && j.Sandbox == launched.Sandbox, nil
+	})
+}
+
+// update is Seat.Update for a change that may fail the job.
+func (l *Launcher) update(ctx context.Context, key string, decide func(job.Record) (job.Record, bool, error)) error {
+	return l.seat.Update(ctx, key, func(j job.Record) (job.Record, bool, error) {
+		j, changed, err := decide(j)
+		if job.KeepsCheckpoint(j) && l.Shell.Level() < level.Seven {
+			j = job.SayNeedsLevel(j)
+		}
+
+		return j, changed, err
 	})
 }
 

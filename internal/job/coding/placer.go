@@ -319,7 +319,7 @@ func (p *placer) overAllowance(ctx context.Context, queued job.Record) error {
 
 // dequeue changes a job unless it has left the queue.
 func (p *placer) dequeue(ctx context.Context, queued job.Record, change func(job.Record) job.Record) error {
-	return p.seat.Update(ctx, queued.Key, func(j job.Record) (job.Record, bool, error) { return change(j), j.Queued, nil })
+	return p.update(ctx, queued.Key, func(j job.Record) (job.Record, bool, error) { return change(j), j.Queued, nil })
 }
 
 // launch records a launch, unless the job has left the queue, and starts it in the background. A slot that stays unused expires.

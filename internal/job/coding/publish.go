@@ -361,7 +361,7 @@ func (p *publisher) record(ctx context.Context, change func(*job.Record)) error 
 	defer cancel()
 
 	var push events.JobPush
-	err := p.seat.Update(ctx, p.j.Key, func(j job.Record) (job.Record, bool, error) {
+	err := p.update(ctx, p.j.Key, func(j job.Record) (job.Record, bool, error) {
 		if !p.owedBy(j) {
 			return j, false, errNotOwed
 		}
