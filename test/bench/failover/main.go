@@ -28,6 +28,7 @@ var (
 	ttl     = flag.Duration("ttl", usualTTL, "the seats' lease_ttl; 0 for the fleet's. With another value no file is written")
 	rounds  = flag.Int("rounds", 3, "how often each fault is done")
 	only    = flag.String("only", "", "scenarios to run, by comma: parts of their names, such as 20ms or tenure/server; all when empty")
+	kills   = flag.Bool("kills", false, "do only kills. No file is written then")
 	out     = flag.String("out", "", "file to write the figures to, as JSON; those that are not measured stay in it")
 )
 
@@ -57,6 +58,10 @@ func main() {
 var delays = []time.Duration{0, 20 * time.Millisecond}
 
 func run(ctx context.Context) error {
+	if *kills {
+		faults = []fault{kill}
+	}
+
 	var chosen []scenario
 	for _, delay := range delays {
 		for _, s := range []scenario{{"tenure", "server", delay}, {"tenure", "node", delay}, {"tenure", "gathered", delay}, {"restate", "server", delay}} {
@@ -99,7 +104,8 @@ func run(ctx context.Context) error {
 		fmt.Fprint(os.Stdout, measure.Text(figures))
 		report.Add(figures...)
 	}
-	if *out != "" && *ttl == usualTTL && ctx.Err() == nil && slices.Contains(errs, nil) { // else the figures before stay
+	published := *ttl == usualTTL && !*kills
+	if *out != "" && published && ctx.Err() == nil && slices.Contains(errs, nil) { // else the figures before stay
 		errs = append(errs, report.Save(*out))
 	}
 	if err := errors.Join(errs...); err != nil {
