@@ -120,7 +120,7 @@ func sayKept(j Record) Record {
 // SayNeedsLevel corrects what a job that has just failed says of its work, for a fleet below level 7.
 func SayNeedsLevel(j Record) Record {
 	if strings.HasSuffix(j.Why, unlessChanged+".") {
-		j.Why += " That needs feature level 7, so run `tenure fleet upgrade` first."
+		j.Why += " Starting from it needs feature level 7, so run `tenure fleet upgrade` first."
 	}
 
 	return j

@@ -144,7 +144,7 @@ func TestNoJobStartsFromAnothersWorkBelowLevelSeven(t *testing.T) {
 		d.propose("t1", "chat:kim", "deps")
 		d.save(1, earlyWork)
 		d.fail()
-		d.expectReply(firstIssue, "That needs feature level 7")
+		d.expectReply(firstIssue, "Starting from it needs feature level 7")
 
 		d.propose("t2", "chat:kim", "deps")
 		d.expectRetry(d.current(), "main", "", job.AfreshLevel)

@@ -14,8 +14,8 @@ import (
 const NameConfirm = "confirm_call"
 
 // maxDenials is how often people are asked about the possible repeats of one tool without an answer that helps the work on.
-// An agent that never reads why, and always finds new words, would have them asked for ever. A program's Wording may have one
-// more for each of its calls.
+// An agent that never reads why, and always finds new words, would have them asked for ever. A program with n calls may need
+// n*n further denials; see Wording.loosened.
 const maxDenials = 10
 
 const whyNewWords = "the program words it anew each time. Let it call list_tools, so that it resumes after a decision"
@@ -94,7 +94,7 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 		return slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && is(p) })
 	}
 
-	if i := find(func(p Past) bool { return hasIDs(p) || p.hasResult() }); i >= 0 {
+	if i := find(func(p Past) bool { return hasIDs(p) || p.hasResult() }); i >= 0 && !e.usedUp(t) {
 		p := e.left[i]
 		if hasIDs(p) {
 			return Match{Again: &p}, i
@@ -115,10 +115,11 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 	denied := slices.DeleteFunc(callsOf(t.Name, e.left), func(p Past) bool { return p.Outcome != events.CallRefused })
 	lent := slices.DeleteFunc(slices.Clone(e.replayed), func(p Past) bool { return !p.lent })
 	open := slices.DeleteFunc(callsOf(t.Name, slices.Concat(lent, e.left)), func(p Past) bool { return !p.open() })
+	calls := len(callsOf(t.Name, slices.Concat(e.replayed, e.left)))
 	switch {
 	case len(open) > 0 && len(denied) >= maxDenials:
 		return Match{Denied: &denied[len(denied)-1]}, -1
-	case len(open) > 0 && e.wording.denials(t.Name) > maxDenials+len(callsOf(t.Name, slices.Concat(e.replayed, e.left))):
+	case len(open) > 0 && e.wording.denials(t.Name) >= maxDenials+calls*calls:
 		return Match{Denied: &Past{Why: whyNewWords}}, -1
 	}
 
@@ -133,7 +134,7 @@ func answer(t Tool, p Past) Match {
 // reworded answers a call that repeats another in other words, and returns the index of that record, or -1. Each record and
 // each denial answers one call in a run, since the program may mean two that are alike. The caller holds mu.
 func (e *Earlier) reworded(t Tool, args json.RawMessage) (Match, int) {
-	if len(e.wording) == 0 {
+	if len(e.wording) == 0 || e.usedUp(t) {
 		return Match{}, -1
 	}
 
@@ -143,10 +144,8 @@ func (e *Earlier) reworded(t Tool, args json.RawMessage) (Match, int) {
 		return answer(t, e.left[i]), i
 	}
 
-	vouched := callsOf(t.Name, e.vouched)
-	used := slices.ContainsFunc(e.replayed, isOriginal) || slices.ContainsFunc(vouched, func(p Past) bool { return e.wording.repeats(call, p) })
-	unrepeated := slices.DeleteFunc(callsOf(t.Name, e.left), func(p Past) bool { return !p.open() })
-	if used || len(vouched) >= len(unrepeated) || !e.wording.denies(call, "") {
+	used := slices.ContainsFunc(e.replayed, isOriginal) || slices.ContainsFunc(e.vouched, func(p Past) bool { return e.wording.repeats(call, p) })
+	if used || e.unrepeated(t) == 0 || !e.wording.denies(call, "") {
 		return Match{}, -1
 	}
 
@@ -154,6 +153,18 @@ func (e *Earlier) reworded(t Tool, args json.RawMessage) (Match, int) {
 	m.vouched = true
 
 	return m, -1
+}
+
+// unrepeated counts the open calls of t that no call of this run has repeated. The caller holds mu.
+func (e *Earlier) unrepeated(t Tool) int {
+	return len(slices.DeleteFunc(callsOf(t.Name, e.left), func(p Past) bool { return !p.open() }))
+}
+
+// usedUp reports whether vouched calls stand for all the records that are left. A further answer would tell the program of more
+// calls than were made. The caller holds mu.
+func (e *Earlier) usedUp(t Tool) bool {
+	vouched := len(callsOf(t.Name, e.vouched))
+	return vouched > 0 && vouched >= e.unrepeated(t)
 }
 
 // Made answers a call that a rule now stops, or that now needs approval, if the agent made it before. Otherwise it would be
@@ -165,9 +176,12 @@ func (e *Earlier) Made(ctx context.Context, t Tool, args json.RawMessage) Match 
 	i := slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && !p.Approved && p.hasResult() })
 
 	var m Match
-	if i >= 0 {
+	switch {
+	case e.usedUp(t):
+		return m
+	case i >= 0:
 		m = answer(t, e.left[i])
-	} else if ctx.Value(confirmed{}) == nil {
+	case ctx.Value(confirmed{}) == nil:
 		m, i = e.reworded(t, args)
 	}
 	e.use(t, args, m, i)

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"slices"
 	"strconv"
-	"strings"
-	"unicode"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
@@ -24,8 +22,10 @@ type Place string
 // maxNumbers bounds the places of an argument. Further numbers belong to its text.
 const maxNumbers = 32
 
-// word keeps a UUID, a date with its time, and an amount in one piece. A word that has a digit counts as a number.
-var word = lazy.Regexp(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|(?:\d{4}-\d\d-)?[[:alnum:]]+(?:[:.]\d+)*`)
+// number matches a UUID, a time with its date, a decimal fraction, a hexadecimal word, or digits. It keeps no other word in one
+// piece, because "A41T1205" may have both an order and a time.
+var number = lazy.Regexp(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|(?:\d{4}-\d\d-\d\d[T ])?\d\d?(?::\d\d){1,2}(?:\.\d+)?(?:Z|\b)|` +
+	`\d+\.\d+|\b[a-fA-F]*\d[[:xdigit:]]*\b|\d+`)
 
 func shapeOf(p Past) Shape {
 	var arguments map[string]json.RawMessage
@@ -37,8 +37,8 @@ func shapeOf(p Past) Shape {
 	var texts []string
 	for name, value := range arguments {
 		var numbers []string
-		text := events.DigestAll(p.Tool, name, word.ReplaceAllStringFunc(canonical(value), func(w string) string {
-			if len(numbers) == maxNumbers || !strings.ContainsFunc(w, unicode.IsDigit) {
+		text := events.DigestAll(p.Tool, name, number.ReplaceAllStringFunc(canonical(value), func(w string) string {
+			if len(numbers) == maxNumbers {
 				return w
 			}
 			numbers = append(numbers, w)
@@ -47,8 +47,8 @@ func shapeOf(p Past) Shape {
 		}))
 
 		texts = append(texts, text)
-		for i, number := range numbers {
-			s.Numbers[Place(text+"/"+strconv.Itoa(i))] = events.DigestAll(number)
+		for i, value := range numbers {
+			s.Numbers[Place(text+"/"+strconv.Itoa(i))] = events.DigestAll(value)
 		}
 	}
 

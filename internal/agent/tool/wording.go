@@ -32,9 +32,9 @@ func (w Wording) alike(a, b Shape) bool {
 		return false
 	}
 
-	for place, number := range a.Numbers {
+	for place, value := range a.Numbers {
 		isLoose := func(d Denial) bool { return slices.Contains(d.Loose, place) }
-		if b.Numbers[place] != number && !slices.ContainsFunc(w, isLoose) {
+		if b.Numbers[place] != value && !slices.ContainsFunc(w, isLoose) {
 			return false
 		}
 	}
@@ -73,7 +73,7 @@ func (w Wording) IfDenied(call Past, open, closed []Past) *Denial {
 // loosened returns the places that must be wording if call is one of made.
 //
 // Suppose that a place tells calls apart, as an order's number does. Then each value that was denied there is a call of its
-// own. If no call in made has that value there, it must be one of those that have another text. So once there are more such
+// own. If no call with that text has the value, it must be one of those that have another text. So once there are more such
 // values than such calls, the place cannot tell calls apart.
 func (w Wording) loosened(call Shape, made []Past) (loose []Place) {
 	shapes := make([]Shape, len(made))
@@ -81,8 +81,8 @@ func (w Wording) loosened(call Shape, made []Past) (loose []Place) {
 		shapes[i] = shapeOf(p)
 	}
 
-	for place, number := range call.Numbers {
-		values := map[string]bool{number: true}
+	for place := range call.Numbers {
+		values := map[string]bool{call.Numbers[place]: true}
 		for _, d := range w {
 			if value, has := d.Call.Numbers[place]; has {
 				values[value] = true
@@ -91,10 +91,13 @@ func (w Wording) loosened(call Shape, made []Past) (loose []Place) {
 
 		otherTexts := 0
 		for _, s := range shapes {
-			if value, has := s.Numbers[place]; has {
-				delete(values, value)
-			} else {
+			if _, has := s.Numbers[place]; !has {
 				otherTexts++
+				continue
+			}
+
+			for _, value := range s.Numbers { // a list of orders may have been shuffled
+				delete(values, value)
 			}
 		}
 

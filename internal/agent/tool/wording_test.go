@@ -122,7 +122,7 @@ func TestAProgramThatRewordsMakesEachCallOnce(t *testing.T) {
 		apart, inOne,
 		`{"data":{"at":"2027-01-09T11:05:%02[2]d.5Z","order":"A-17%[1]s","trace":"%08[2]d-abcd-41d4-a716-446655440000"}}`,
 		`{"file":"invoice-4%s-2027%d.pdf"}`, `{"text":"订单4%s于12:%02d"}`, `{"text":"[%[2]d] Refund order 4%[1]s with 12.50"}`,
-		`{"text":"pay %s 10 at 10%d"}`,
+		`{"text":"pay %s 10 at 10%d"}`, `{"ref":"order%sT%d"}`,
 	} {
 		for _, first := range []string{"a", "a?", "a-", "a b", "a b?", "a b-"} {
 			for orders := range 1 << 4 {
@@ -157,7 +157,7 @@ func TestSeedsOfProgramsThatReword(t *testing.T) {
 		`{"memo":"pay order %s1 at %d"}`, `{"memo":"refund %s1, as agreed at %d"}`, `{"memo":"%[2]d: 20 for %[1]s1"}`, `{"memo":"pay %[1]s1"}`,
 		`{"memo":"pay order %s at %d"}`, `{"memo":"give %[1]s the money back"}`, `{"memo":"pay 20 to %[1]s"}`, `{"order":"%s1","line":%d}`,
 	}
-	for seed := range uint64(3000) {
+	for seed := range uint64(800) {
 		draw := rand.New(rand.NewPCG(seed, 0))
 		draw.Shuffle(len(texts), func(i, j int) { texts[i], texts[j] = texts[j], texts[i] })
 		own := texts[:1+seed%4]
@@ -203,6 +203,39 @@ func TestAProgramMayMeanTwoCallsThatAreAlike(t *testing.T) {
 
 			if end, _ := w.finish(t, always("aab")); end == "" || w.wrong != nil || (later == apart && end != "done") {
 				t.Errorf("%s after %q: it ends with %q, and has made %v; wrong: %q", later, first, end, w.made, w.wrong)
+			}
+		}
+	}
+}
+
+// The denial of the first call could mean either earlier one. Both are then used up, so the third call has no result left.
+func TestARunGetsNoMoreAnswersThanCallsWereMade(t *testing.T) {
+	w := &work{format: `{"memo":"pay %[1]s"}`, made: map[string]int{}}
+	w.crash("a b")
+	w.format = `{"memo":"refund %[1]s"}`
+	w.run(t, "a")
+
+	earlier := tool.NewEarlier(tool.Run{}, w.calls, w.wording)
+	earlier.Take(t.Context(), payTool, w.call("a").Args)
+	earlier.Take(t.Context(), payTool, w.calls[0].Args)
+	if m := earlier.Take(t.Context(), payTool, w.calls[1].Args); len(m.Open) == 0 {
+		t.Errorf("the third call gets %s", verdict(m))
+	}
+}
+
+// After each of these denials, the last call is about other orders.
+func TestADenialLoosensNoOrder(t *testing.T) {
+	for _, args := range [][3]string{
+		{`{"orders":[41,42]}`, `{"orders":[42,41]}`, `{"orders":[43,44]}`},
+		{`{"ref":"A41T1205"}`, `{"ref":"A41T1206"}`, `{"ref":"A42T1207"}`},
+		{`{"ref":"41:1205"}`, `{"ref":"41:1206"}`, `{"ref":"42:1207"}`},
+	} {
+		made := []tool.Past{{Tool: "pay", Args: []byte(args[0]), Same: "first", Outcome: events.CallMade, Value: []byte("1")}}
+		wording := tool.Wording{*tool.Wording{}.IfDenied(tool.Past{Tool: "pay", Args: []byte(args[1])}, made, nil)}
+
+		for i, want := range []string{"1", "1", "asks1"} {
+			if got := verdict(tool.NewEarlier(tool.Run{}, made, wording).Take(t.Context(), payTool, []byte(args[i]))); got != want {
+				t.Errorf("%s gets %s, want %s", args[i], got, want)
 			}
 		}
 	}

@@ -85,7 +85,8 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 	case kind.Judged:
 		j.Why = a.madeBefore(j.Tool, e)
 		if a.runsAgain(e) && j.Tool != tool.NameAsk {
-			j.Why += ". Approve this call if it was not made, in these or in other words. A denial tells the program that the call was made, and it runs again; `tenure job cancel` ends its work"
+			j.Why += ". Approve this call if it was not made. Deny it only if it is an earlier call of this work, in these or in other words; the program then " +
+				"runs again. To stop the call for any other reason, end the work with `tenure job cancel`"
 		}
 		j.Version = a.turn.About.Version()
 	}
