@@ -267,6 +267,21 @@ func TestADenialConfirmsNoCallThatAnotherMayHaveReplaced(t *testing.T) {
 	}
 }
 
+// One call of each pair was not made. Its neighbour is an equal call, or another that began at the same moment.
+func TestADenialConfirmsNoCallBesideTheOneThatWasMade(t *testing.T) {
+	for _, first := range []string{"a a-", "b- a"} {
+		w := &work{format: `{"memo":"pay %[1]s"}`, made: map[string]int{}}
+		w.crash(first)
+		w.calls[1].At = w.calls[0].At
+		w.format = `{"memo":"refund %[1]s"}`
+		w.run(t, "a")
+
+		if !slices.ContainsFunc(w.calls, func(p tool.Past) bool { return p.Outcome == events.CallUnknown }) {
+			t.Errorf("after %q, both calls count as made", first)
+		}
+	}
+}
+
 func TestWhatACallInOtherWordsGets(t *testing.T) {
 	w := &work{format: apart, made: map[string]int{}}
 	w.crash("a b?")
