@@ -28,6 +28,9 @@ type Log interface {
 	// Hints reads the newest messages of many subjects at once, from a replica.
 	// A zero message means that there is none; subjects in doubt are left out.
 	Hints(ctx context.Context, st events.Stream, subjects []string) map[string]events.Message
+	// Inherit says that this process takes a seat over, which it claimed at that position. From then on, "there is none"
+	// from the ledger covers all that earlier holders recorded before the claim, whichever leader answers.
+	Inherit(claimed uint64)
 	// EpochFloor returns the lowest epoch that a claim may take. A restore raises it.
 	EpochFloor() uint64
 	// LeaseTTL returns the fleet's lease TTL.

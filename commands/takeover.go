@@ -139,6 +139,8 @@ type opening struct {
 
 // open decides the takeover of a seat's cursors on the newest record of each.
 func (c *Cursors) open(ctx context.Context, t Tenure, same *sameMail) (opening, error) {
+	c.shell.log.Inherit(t.Claimed)
+
 	o := opening{tenure: t}
 	for _, box := range events.Mailboxes {
 		w, e, err := c.openBox(ctx, t, box, same)

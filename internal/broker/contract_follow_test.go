@@ -290,7 +290,9 @@ func contractIdentity(t *testing.T, f fleet) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		recorded[r.Event.(events.StreamMarked).Stream]++
+		if r.Meta.Source == marks.Source { // in a cluster, it took another to show that FLEET is shorter
+			recorded[r.Event.(events.StreamMarked).Stream]++
+		}
 	}
 	for st := range second {
 		if recorded[st] != 2 {

@@ -40,7 +40,7 @@ func TestFewerCopiesThanServers(t *testing.T) {
 }
 
 // An operator may copy a cluster's log to its other servers while nodes run. So also while it has one copy, nodes
-// ask whether a leader that answers "not there" hears from a majority. Nodes without a log know no routes.
+// ask for the position of a leader that answers "not there". Nodes without a log know no routes.
 func TestOneCopyMayBecomeThree(t *testing.T) {
 	t.Parallel()
 	b := natstest.R3(t)
@@ -68,7 +68,7 @@ func TestOneCopyMayBecomeThree(t *testing.T) {
 	}
 	defer restore()
 	if err := absent(); !errors.Is(err, events.ErrUnavailable) {
-		t.Errorf("what is not there, from a leader that does not tell whom it hears from: %v", err)
+		t.Errorf("what is not there, from a leader that does not tell its position: %v", err)
 	}
 }
 

@@ -22,7 +22,7 @@ func (s *jsStream) GetEach(ctx context.Context, seqs ...uint64) ([]events.Messag
 		for i, m := range s.directEach(ctx, portion) {
 			var err error
 			if m.Seq == 0 {
-				m, err = s.Get(ctx, portion[i])
+				m, err = s.sure().Get(ctx, portion[i])
 			}
 			switch {
 			case err == nil:

@@ -23,8 +23,8 @@
 //
 //   - A leader that was cut off may answer reads for some seconds (NATS has no
 //     leader lease). Only a write that was acknowledged proves anything about now.
-//     Of a write-once stream, though, Last answers "none" only when the leader hears
-//     from a majority.
+//     But Info, Subjects, "none" from Get, and "none" from Last of a write-once stream
+//     cover all that this process has written or read, and all before an Outdate.
 //   - LastPerSubject and Subscribe are hints. They decide nothing.
 //   - Message.At is a broker's wall clock. Nothing here computes with it (L6).
 //

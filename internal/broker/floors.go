@@ -14,8 +14,8 @@ import (
 // Limits of waiting for a leader that is behind.
 const (
 	// behindFor is how long to ask a leader again that has less than this process has
-	// seen. A lagging leader catches up within milliseconds; a deposed one answers for
-	// up to 10 s.
+	// seen. A lagging leader catches up within milliseconds, and one that was cut off
+	// steps down after 10 s.
 	behindFor = 12 * time.Second
 	// floorsFor is for how long a position is remembered at least: longer than a leader
 	// can be behind.
@@ -26,11 +26,13 @@ const (
 )
 
 // floors remembers the newest position that this process has lately seen of each subject,
-// from its readers, acknowledgements and refusals. A leader can answer with less: the
+// from its reads, acknowledgements and refusals. A leader can answer with less: the
 // followers of a replicated stream may apply an event, and hand it to their readers, before
 // the leader does; and a deposed leader goes on answering for some seconds. A process that
 // acts on an event must not decide on a log without it.
 type floors struct {
+	streams positions
+
 	mu       sync.Mutex
 	now, old map[string]uint64 // by subject, and by its parent with a wildcard
 	since    time.Time         // when now was begun
@@ -69,27 +71,36 @@ func (s *floors) forget(filter string, seq uint64) {
 // newest is Last for any message, foreign ones too.
 func (f Facts) newest(ctx context.Context, filter string) (events.Message, error) {
 	s, floor := f.store.Stream(f.name), f.store.floors().of(filter)
+	_, replicated := s.(sureStream)
 	m, err := s.Last(ctx, filter)
+	if err == nil && replicated && m.Seq > floor { // a deposed leader may answer the next read
+		f.store.floors().note(m.Subject, m.Seq)
+	}
 	if m.Seq >= floor || noAnswer(err) {
 		return m, err
 	}
 	asking, cancel := context.WithTimeout(ctx, behindFor)
 	defer cancel()
 	for pauses := retry.Backoff(settlePauseMin, settlePauseMax); ; {
-		info, doubt := s.Info(asking)
+		info, doubt := InfoAt(asking, s, floor)
 		m, err = s.Last(asking, filter)
 		if m.Seq >= floor || noAnswer(err) {
 			return m, err
 		}
-		switch arrived := doubt == nil && info.Last >= floor; {
-		case !arrived && retry.Sleep(asking, pauses.NextBackOff()):
+		reached := info.Last >= floor
+		if replicated && doubt == nil && reached { // a deposed leader may have answered Last, and its successor Info
+			if seen, err := s.Get(asking, floor); noAnswer(err) || (err == nil && covered(filter, seen.Subject)) {
+				return seen, err
+			}
+		}
+		switch proven := doubt == nil && (reached || replicated); {
+		case !proven && retry.Sleep(asking, pauses.NextBackOff()):
 			continue
-		case !arrived && (doubt != nil || ctx.Err() != nil):
+		case !proven && (doubt != nil || ctx.Err() != nil):
 			return events.Message{}, fmt.Errorf("%w: the leader of %s has not reached position %d of %s, which this node has read", events.ErrUnavailable, f.name, floor, filter)
 		}
-		// The message there was removed. Or the leader has a majority, and has had less for
-		// longer than any lags: the stream was set back, which is for those to judge who
-		// know its markers (docs/design/event-log.md).
+		// The message there was removed. Or the stream was set back, which is for those to
+		// judge who know its markers (docs/design/event-log.md).
 		f.store.floors().forget(filter, floor)
 		return m, err
 	}

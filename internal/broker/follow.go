@@ -186,7 +186,7 @@ func (f *follower) round(ctx context.Context) (err error) {
 
 // same verifies that the stream is the one that was read so far.
 func (f *follower) same(ctx context.Context) error {
-	info, err := f.s.Info(retry.Patient(ctx))
+	info, err := InfoAt(retry.Patient(ctx), f.s.sure(), f.next-1)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -29,7 +28,7 @@ const (
 
 // heads remembers the stream's last positions as its leader reported them, to any caller.
 type heads struct {
-	newest atomic.Uint64 // the highest position that a read or a write has shown
+	newest highest // the highest position that a read or a write has shown
 
 	mu   sync.Mutex
 	kept []head // the oldest first, headSettled apart
@@ -41,11 +40,7 @@ type head struct {
 }
 
 // reach notes that the stream has that position.
-func (h *heads) reach(seq uint64) {
-	for known := h.newest.Load(); seq > known && !h.newest.CompareAndSwap(known, seq); {
-		known = h.newest.Load()
-	}
-}
+func (h *heads) reach(seq uint64) { h.newest.raise(seq) }
 
 func (h *heads) note(last uint64) {
 	h.reach(last)

@@ -94,9 +94,14 @@ func (k Marker) markOnce(ctx context.Context, s settings) (events.StreamIdentity
 	if err != nil {
 		return events.StreamIdentity{}, events.StreamMarked{}, err
 	}
-	id := identityOf(info.CreatedAt)
+	return k.markIn(ctx, s, info.CreatedAt)
+}
+
+// markIn writes one marker to a stream that was created at that time.
+func (k Marker) markIn(ctx context.Context, s settings, created time.Time) (id events.StreamIdentity, marked events.StreamMarked, err error) {
+	id = identityOf(created)
 	id.MarkerID = token()
-	marked := events.StreamMarked{Stream: s.stream, Marker: id.MarkerID, CreatedAt: id.CreatedAt}
+	marked = events.StreamMarked{Stream: s.stream, Marker: id.MarkerID, CreatedAt: id.CreatedAt}
 	id.MarkerSeq, err = k.append(ctx, s.stream, s.markers(id.MarkerID), marked)
 	return id, marked, err
 }
@@ -162,7 +167,7 @@ func markerUpTo(ctx context.Context, store Store, st events.Stream, newest event
 	id, m := identityOf(info.CreatedAt), newest
 	for range markerWalk {
 		if m.Seq > upTo {
-			m, err = lastBelow(ctx, s, filter, upTo+1)
+			m, err = lastBelow(ctx, beforeKnown{s}, filter, upTo+1)
 		}
 		if err != nil && !errors.Is(err, events.ErrNotFound) {
 			return events.StreamIdentity{}, err
@@ -176,6 +181,21 @@ func markerUpTo(ctx context.Context, store Store, st events.Stream, newest event
 	return events.StreamIdentity{}, fmt.Errorf("stream %s has no marker among the last %d entries of %s", st, markerWalk, filter)
 }
 
+// beforeKnown is a stream that is searched from below a message that is known to match. A copy that finds none is old.
+type beforeKnown struct{ Stream }
+
+func (s beforeKnown) Next(ctx context.Context, filter string, from uint64) (m events.Message, _ error) {
+	err := until(ctx, func() (_ bool, err error) {
+		if m, err = s.Stream.Next(ctx, filter, from); errors.Is(err, events.ErrNotFound) {
+			return false, nil
+		}
+
+		return true, err
+	})
+
+	return m, err
+}
+
 // CheckIdentity verifies that a stream is the one in which a reader at position
 // upTo knew want: created at the same time, the marker at its place, and no
 // marker between it and the position that the reader did not see. The last
@@ -184,7 +204,7 @@ func markerUpTo(ctx context.Context, store Store, st events.Stream, newest event
 // why the stream could not be asked.
 func CheckIdentity(ctx context.Context, store Store, st events.Stream, want events.StreamIdentity, upTo uint64) error {
 	s, filter := store.Stream(st), markerFilterOf(store, st)
-	info, err := s.Info(ctx)
+	info, err := InfoAt(ctx, s, upTo)
 	if err != nil {
 		return err
 	}

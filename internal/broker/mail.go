@@ -125,6 +125,7 @@ func (m *Mailboxes) AwaitSwap(ctx context.Context, after time.Duration) error {
 // for none, and has read up to upTo: with the newest marker at or below that. It
 // fails with an *IdentityError when MAIL was recreated since.
 func (m *Mailboxes) Advance(ctx context.Context, known events.StreamIdentity, upTo uint64) (events.StreamIdentity, error) {
+	m.store.floors().streams.of(events.StreamMail).known.raise(upTo) // the mail may have come with a wake-up
 	newest, err := m.marker.ask(ctx, m.store, events.StreamMail)
 	if err != nil && !errors.Is(err, events.ErrNotFound) {
 		return known, err

@@ -59,13 +59,14 @@ func (m *Memories) Warm(ctx context.Context, handle string) (rows []events.Messa
 // leader. It fails with ErrTooMuch when there are so many that Read is faster.
 func (m *Memories) After(ctx context.Context, handle string, from, upTo uint64) ([]events.Message, error) {
 	msgs, err := m.walk(ctx, handle, from, upTo, maxSingly)
-	if err != nil {
+	if noAnswer(err) {
 		return nil, err
 	}
 	return msgs, nil
 }
 
-// walk is After with another limit. With ErrTooMuch it returns the first of the events.
+// walk is After with another limit. With ErrTooMuch it returns the first of the events, and with
+// events.ErrNotFound those of a copy that has nothing of the seat at or after upTo.
 func (m *Memories) walk(ctx context.Context, handle string, from, upTo uint64, limit int) ([]events.Message, error) {
 	var msgs []events.Message
 	subjects := m.store.Subjects()
@@ -76,11 +77,8 @@ func (m *Memories) walk(ctx context.Context, handle string, from, upTo uint64, l
 		msg, err := m.surely(ctx, upTo, func() (events.Message, error) {
 			return m.stream().Next(ctx, subjects.Memory(handle), from+1)
 		})
-		if errors.Is(err, events.ErrNotFound) || err == nil && msg.Seq > upTo {
-			return msgs, nil
-		}
-		if err != nil {
-			return nil, err
+		if err != nil || msg.Seq > upTo {
+			return msgs, err
 		}
 		switch from = msg.Seq; {
 		case msg.Foreign():
@@ -107,6 +105,9 @@ func (m *Memories) Changes(ctx context.Context, handle string, from, opened uint
 		return nil, ErrTooMuch
 	}
 	msgs, err := m.walk(ctx, handle, from, opened, fewChanges)
+	if errors.Is(err, events.ErrNotFound) { // a deposed leader has answered, which lacks the takeover
+		return nil, ErrTooMuch
+	}
 	if !errors.Is(err, ErrTooMuch) {
 		return msgs, err
 	}

@@ -126,6 +126,7 @@ func (r *reading) keep(ctx context.Context, rows []string, answer []events.Messa
 		case m.Subject == r.tenure():
 		case m.Foreign():
 			r.passed(m)
+			r.store.floors().note(m.Subject, m.Seq) // a deposed leader may lack the event below it too
 			open[m.Subject] = true
 		default:
 			r.found = append(r.found, m)

@@ -26,6 +26,7 @@ type Memory struct {
 	hub      *memoryHub
 	known    floors
 	received atomic.Uint64
+	deposed  map[events.Stream]deposedLeader // guarded by the hub's lock
 
 	mu     sync.Mutex
 	closed bool
@@ -47,7 +48,8 @@ type memoryHub struct {
 
 	listeners []*memoryListener // of buses; whose turn it is comes first
 
-	restored Restoration
+	restored  Restoration
+	clustered bool
 
 	skew  time.Duration // of the broker's wall clock
 	lives time.Duration // nanoseconds that tell streams made at the same moment apart
@@ -72,7 +74,7 @@ func NewMemory(cfg Config) (*Memory, error) {
 }
 
 func (h *memoryHub) connect() *Memory {
-	return &Memory{hub: h, Faults: newFaults(), subs: map[*memorySub]struct{}{}}
+	return &Memory{hub: h, Faults: newFaults(), subs: map[*memorySub]struct{}{}, deposed: map[events.Stream]deposedLeader{}}
 }
 
 // Peer opens another connection to the same broker.
@@ -124,7 +126,40 @@ func (m *Memory) Stream(st events.Stream) Stream {
 	if m.hub.streams[st] == nil {
 		panic(fmt.Sprintf("broker: no stream %q", st))
 	}
-	return &memoryStream{conn: m, name: st}
+	s := &memoryStream{conn: m, name: st}
+	if m.hub.clustered {
+		return newSureStream(m, s, m.hub.streams[st].settings)
+	}
+	return s
+}
+
+// Cluster makes the broker one whose leaders can be deposed. Call it before its streams are used.
+func (m *Memory) Cluster() {
+	m.hub.mu.Lock()
+	defer m.hub.mu.Unlock()
+	m.hub.clustered = true
+}
+
+// Depose keeps a copy of a stream as it is now, for a leader that does not know of its successor. That leader answers each
+// read of this connection for which first is true. Writes reach the successor. first must not use the broker.
+func (m *Memory) Depose(st events.Stream, first func() bool) {
+	m.hub.mu.Lock()
+	defer m.hub.mu.Unlock()
+	old := m.hub.streams[st]
+	m.deposed[st] = deposedLeader{old.upTo(old.last), first}
+}
+
+type deposedLeader struct {
+	log   *memoryLog
+	first func() bool
+}
+
+// answering returns the copy of the leader that answers a read. The hub is locked.
+func (m *Memory) answering(current *memoryLog) *memoryLog {
+	if old, is := m.deposed[current.stream]; is && old.first() {
+		return old.log
+	}
+	return current
 }
 
 func (m *Memory) floors() *floors { return &m.known }

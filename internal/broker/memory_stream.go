@@ -73,7 +73,10 @@ func (s *memoryStream) read(ctx context.Context, fn func(*memoryLog) error) erro
 // led is read where the leader answers, with the position that it has got to.
 func (s *memoryStream) led(ctx context.Context, fn func(l *memoryLog, end uint64) error) error {
 	lag := s.conn.Faults.lagOf(s.name)
-	return s.read(ctx, func(l *memoryLog) error { return fn(l, l.endBefore(lag)) })
+	return s.read(ctx, func(l *memoryLog) error {
+		l = s.conn.answering(l)
+		return fn(l, l.endBefore(lag))
+	})
 }
 
 func (s *memoryStream) Get(ctx context.Context, seq uint64) (m events.Message, err error) {
@@ -151,7 +154,7 @@ func (s *memoryStream) SubjectsAt(ctx context.Context, filter string) (counts ma
 		return nil, 0, err
 	}
 	found := map[string]uint64{}
-	err = s.read(ctx, func(l *memoryLog) error {
+	err = s.led(ctx, func(l *memoryLog, _ uint64) error {
 		l.matching(filter, func(subject string, seqs []uint64) { found[subject] = uint64(len(seqs)) })
 		counts, upTo = found, l.last
 		return nil

@@ -13,7 +13,12 @@ type newestMarker struct {
 	mu   sync.Mutex
 	next *markerRead // for callers since the last read began; nil: none
 	busy bool
+
+	proven markerCount // used by the one goroutine that reads
 }
+
+// markerCount is the position of the newest marker of a copy that has so many.
+type markerCount struct{ seq, count uint64 }
 
 type markerRead struct {
 	done chan struct{} // closed once msg and err are set
@@ -52,8 +57,39 @@ func (n *newestMarker) read(ctx context.Context, store Store, st events.Stream) 
 			return
 		}
 		asking, cancel := context.WithTimeout(ctx, DefaultTimeout)
-		r.msg, r.err = store.Stream(st).Last(asking, markerFilterOf(store, st))
+		r.msg, r.err = n.newest(asking, store.Stream(st), markerFilterOf(store, st))
 		cancel()
 		close(r.done)
 	}
+}
+
+// newest returns the newest marker of a copy that has the known position. A cursor that passed a marker without noting it
+// would take the stream for another. The leader's answer names no position, but its count of the markers does. So the
+// answer stands while both are as they were, and otherwise a direct get decides, which names a position too.
+func (n *newestMarker) newest(ctx context.Context, s Stream, subject string) (events.Message, error) {
+	m, err := s.Last(ctx, subject)
+	if _, replicated := s.(sureStream); !replicated || noAnswer(err) {
+		return m, err
+	}
+
+	counts, end, doubt := s.SubjectsAt(ctx, subject)
+	if doubt != nil {
+		return events.Message{}, doubt
+	}
+	if (markerCount{m.Seq, counts[subject]}) == n.proven || counts[subject] == 0 {
+		return m, err
+	}
+
+	err = until(ctx, func() (bool, error) {
+		found, upTo, err := s.Newest(ctx, subject)
+		if err != nil || len(found) == 0 || upTo < end {
+			return false, err
+		}
+		m = found[0]
+		n.proven = markerCount{m.Seq, counts[subject]}
+
+		return true, nil
+	})
+
+	return m, err
 }

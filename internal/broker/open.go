@@ -34,8 +34,8 @@ type JetStream struct {
 	streams  map[events.Stream]*jsStream
 	timeout  time.Duration
 	ttl      time.Duration
-	replicas int // when the store was opened; see Replicas
-	known    floors
+	replicas int     // when the store was opened; see Replicas
+	known    *floors // shared with the stores from Over
 	guard    restoreGuard
 	// clustered is whether several servers carry the log, or could: an operator may copy it to them at any time.
 	clustered bool
@@ -67,6 +67,7 @@ func Open(ctx context.Context, conn *Conn, cfg Config) (*JetStream, error) {
 func newJetStream(conn *Conn, cfg Config) (*JetStream, error) {
 	subjects, err := cfg.validate()
 	j := &JetStream{conn: conn, subjects: subjects, streams: map[events.Stream]*jsStream{}, timeout: cfg.Timeout, replicas: cfg.Replicas}
+	j.known = new(floors)
 	if j.timeout <= 0 {
 		j.timeout = DefaultTimeout
 	}
@@ -116,6 +117,7 @@ func (j *JetStream) open(ctx context.Context, cfg Config) error {
 // broker may cut their connection, or that other requests should not wait for.
 func (j *JetStream) Over(conn *Conn) *JetStream {
 	o := &JetStream{conn: conn, subjects: j.subjects, streams: map[events.Stream]*jsStream{}, timeout: j.timeout, ttl: j.ttl, replicas: j.replicas, clustered: j.clustered}
+	o.known = j.known
 	o.guard.opened, o.guard.parent = j.guard.opened, &j.guard
 	for st, s := range j.streams {
 		o.streams[st] = &jsStream{settings: s.settings, js: o, queue: s.queue}
@@ -197,10 +199,18 @@ func (j *JetStream) Stream(st events.Stream) Stream {
 	if !ok {
 		panic(fmt.Sprintf("broker: no stream %q", st))
 	}
-	return s
+	return s.sure()
 }
 
-func (j *JetStream) floors() *floors { return &j.known }
+// sure returns the stream as its callers may use it. An object store has no markers, and its objects never change.
+func (s *jsStream) sure() Stream {
+	if !s.js.clustered || s.stream == "" {
+		return s
+	}
+	return newSureStream(s.js, s, s.settings)
+}
+
+func (j *JetStream) floors() *floors { return j.known }
 
 // LeaseTTL implements Store.
 func (j *JetStream) LeaseTTL() time.Duration { return j.ttl }

@@ -58,23 +58,12 @@ func (s *jsStream) Get(ctx context.Context, seq uint64) (events.Message, error) 
 	return s.leaderRead(ctx, getRequest{Seq: seq})
 }
 
-// Last implements Stream. What is written once is asked for to learn whether work is
-// done, and no write after it would notice a wrong answer. So "there is none" counts
-// only from a leader that hears from a majority: one that was cut off, or whose cut has
-// just healed, finds nothing of what was written since. The same is true of "there is no
-// newer marker".
+// Last implements Stream.
 func (s *jsStream) Last(ctx context.Context, filter string) (events.Message, error) {
 	if err := checkFilter(s.settings, filter); err != nil {
 		return events.Message{}, err
 	}
-	m, err := s.leaderRead(ctx, getRequest{Last: filter})
-	absent := s.once && errors.Is(err, events.ErrNotFound) || err == nil && filter == s.markers("*")
-	if absent && s.js.clustered {
-		if _, doubt := s.infoWith(ctx, s.js.reread, struct{}{}); doubt != nil {
-			return m, doubt
-		}
-	}
-	return m, err
+	return s.leaderRead(ctx, getRequest{Last: filter})
 }
 
 // Next implements Stream.
@@ -111,14 +100,12 @@ type streamInfo struct {
 	} `json:"cluster"`
 }
 
-// deposedAfter is for how long a leader that hears from no majority can still be
-// the only one: another is elected after 4 s at the earliest.
-const deposedAfter = 3 * time.Second
+// cutOffAfter is for how long a leader must hear from no majority to count as cut off: it misses three heartbeats.
+const cutOffAfter = 3 * time.Second
 
-// doubt says why the answer is none, or nothing. While a replicated stream has no
-// leader, any of its servers answers with what it has; and one that was cut off
-// believes for 10 s that it leads. Either may have less than was read long ago, and
-// would pass for a stream that was swapped for an older one.
+// doubt says why the answer is none, or nothing. While a replicated stream has no leader, any of its servers answers
+// with what it has. A leader that was cut off believes for 10 s that it leads, and its node should not seem well for so long.
+// An answer without doubt may still be a deposed leader's: see sureStream.
 func (i streamInfo) doubt() string {
 	if i.Cluster == nil {
 		return ""
@@ -128,7 +115,7 @@ func (i streamInfo) doubt() string {
 	}
 	heard := 1
 	for _, r := range i.Cluster.Replicas {
-		if r.Active < deposedAfter {
+		if r.Active < cutOffAfter {
 			heard++
 		}
 	}
@@ -211,13 +198,17 @@ func (s *jsStream) SubjectsAt(ctx context.Context, filter string) (counts map[st
 	if err := checkFilter(s.settings, filter); err != nil {
 		return nil, 0, err
 	}
+	send := s.js.conn.nc.RequestWithContext
+	if s.once { // its lists are short, and turns wait for them
+		send = s.js.reread
+	}
 	counts = map[string]uint64{}
 	for offset := 0; ; {
-		i, err := s.info(ctx, map[string]any{"subjects_filter": filter, "offset": offset})
+		i, err := s.infoWith(ctx, send, map[string]any{"subjects_filter": filter, "offset": offset})
 		if err != nil {
 			return nil, 0, err
 		}
-		if offset == 0 {
+		if offset == 0 || i.State.Last < upTo { // another server may answer for each page
 			upTo = i.State.Last
 		}
 		maps.Copy(counts, i.State.Subjects)

@@ -74,7 +74,7 @@ func (s *jsStream) askDelete(ctx context.Context, seq uint64, leaveBytes bool) e
 	err := s.js.ask(ctx, "STREAM.MSG.DELETE."+s.name, req, &struct{}{})
 	if refused := (*RefusedError)(nil); errors.As(err, &refused) && refused.Code == codeDeleteFailed {
 		// One code for "not permitted" and "not there".
-		if _, gone := s.Get(ctx, seq); errors.Is(gone, events.ErrNotFound) && !s.noDel {
+		if _, gone := s.sure().Get(ctx, seq); errors.Is(gone, events.ErrNotFound) && !s.noDel {
 			return events.ErrNotFound
 		}
 	}

@@ -21,7 +21,8 @@ const (
 // ErrTooMuch says that an answer would be larger than one may be.
 var ErrTooMuch = errors.New("more than one answer may hold")
 
-// Stream is one stream of a fleet. JetStream and the in-memory twin implement it.
+// Stream is one stream of a fleet. JetStream and the in-memory twin implement it. In a cluster, "the leader" may be a
+// deposed one: sureStream says which answers that cannot falsify.
 type Stream interface {
 	// Append makes one attempt to store w and returns its sequence. The error is
 	// one of events.ErrConflict (a *events.ConflictError), ErrExists, ErrBusy,

@@ -154,7 +154,7 @@ func (s *viewSource) tell(batch []events.Recorded, viewed bool) {
 // Check implements badgerstore.Source.
 func (s *viewSource) Check(ctx context.Context, cp badgerstore.Checkpoint) (createdAt string, err error) {
 	stream := s.n.Store.Stream(s.stream)
-	info, err := stream.Info(ctx)
+	info, err := broker.InfoAt(ctx, stream, cp.Seq)
 	if err != nil {
 		return "", err
 	}

@@ -78,6 +78,8 @@ func (s *scan) search(ctx context.Context) error {
 }
 
 func (s *scan) follow(ctx context.Context, st events.Stream) error {
+	broker.Outdate(s.Store, st) // a deposed leader would name an early end
+
 	stream := s.Store.Stream(st)
 	info, err := stream.Info(ctx)
 	if err != nil || info.Last <= s.read[st] {
