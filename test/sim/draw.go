@@ -85,6 +85,7 @@ func Draw(seed uint64) Script {
 	if seed%6 == 1 && seed%5 != 3 { // so does a removal
 		s.Steps = append(s.Steps, d.expulsion()...)
 	}
+	s.Steps = append(s.Steps, d.witnesses(s)...)
 	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 
 	return s

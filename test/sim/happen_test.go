@@ -26,6 +26,8 @@ func (w *world) happen(s sim.Step) {
 		w.disturbArchive(s)
 	case sim.Hide:
 		w.hide(s)
+	case sim.Reveal:
+		w.reveal(s)
 	case sim.Build:
 		w.builds.old[s.Node] = s.How == "old"
 	case sim.Upgrade:

@@ -53,6 +53,7 @@ func (d Deed) String() string {
 //   - no turn begins or does anything after a later tenure was claimed, after its
 //     own was given back, or once the time that its last renewal bought is over, by
 //     the TTL of its tenure, which is at most the fleet's;
+//   - only a process that is gone is recorded as ended, and only then are its leases taken before they lapse;
 //   - epochs rise, on leases and on cursors;
 //   - a seat sleeps only when no former holder can write, and starts no turn before it has its cursors and memory;
 //   - a turn that was begun before, and of which nobody knows how it ended, is
@@ -90,6 +91,9 @@ type Judge struct {
 
 	unfenced  map[string]uint64 // by seat: the epoch that took over a lapsed lease, while its former holder may still write
 	takeovers map[takeover]time.Time
+
+	gone map[events.Incarnation]bool // processes that have ended
+	ends map[events.Incarnation]bool // those of which the log says so
 
 	memories map[string]*memory
 	episodes map[letter]bool   // by seat and key
@@ -134,6 +138,7 @@ type Tally struct {
 	Calls                        int // that reached outside
 	Capped                       int // seats that used up a cap
 	Woken                        int // tenures that slept, and woke
+	Witnessed                    int // leases that were taken on a witness's word
 	Takings                      TakingTally
 }
 
@@ -178,6 +183,7 @@ func NewJudge(ttl time.Duration) *Judge {
 		records: map[attempt]*record{}, starts: map[attempt]int{}, begun: map[string]map[uint64]int{}, running: map[string][]*running{},
 		given: map[letter]time.Time{}, done: map[letter]time.Time{}, stopped: map[letter]bool{}, parked: map[letter]string{}, excused: map[string]bool{},
 		unfenced: map[string]uint64{}, takeovers: map[takeover]time.Time{},
+		gone: map[events.Incarnation]bool{}, ends: map[events.Incarnation]bool{},
 		naps:     map[events.Incarnation][]time.Time{},
 		memories: map[string]*memory{}, episodes: map[letter]bool{}, works: map[letter]string{},
 		questions: map[letter]*question{}, jobs: map[string]*jobHistory{}, drops: map[uint64]time.Time{},

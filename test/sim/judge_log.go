@@ -19,7 +19,10 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 	}
 	switch e := r.Event.(type) {
 	case events.LeaseClaimed:
+		j.claimedOverEnded(e, at)
 		j.claimed(e, at)
+	case events.NodeEnded:
+		j.ended(e, at)
 	case events.SeatEstablished:
 		j.established(e, at)
 	case events.CompanyApplied:
@@ -103,7 +106,7 @@ func (j *Judge) claimed(e events.LeaseClaimed, at time.Time) {
 	if ttl > j.ttl {
 		j.fault("at %s %s claimed %s for %v, and older nodes wait only %v", clockOf(at), e.Owner, e.Lease.ID, ttl, j.ttl)
 	}
-	if e.Over != nil && !e.Over.Local {
+	if e.Over != nil && !e.Over.Dead() {
 		j.unfenced[e.Lease.ID] = e.Epoch
 	}
 	j.tally.Tenures++

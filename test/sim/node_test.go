@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
@@ -77,6 +78,8 @@ func (w *world) boot(id string) {
 		}
 		if p.old {
 			g.Store = leveltest.Older(g.Store)
+		} else {
+			g.WitnessDigest = events.WitnessDigest(p.secret())
 		}
 		g.AcceptRevision, g.Integrate = p.acceptRevision, p.integrate
 		g.Parts, g.Runner = []component.Part{tools{p}}, p.runner

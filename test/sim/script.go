@@ -88,6 +88,10 @@ const (
 
 	Expel Verb = "expel" // an operator removes node from the fleet
 
+	// Reveal lets the witnesses of node's ended processes tell their secrets to all nodes, or only to one. With how=guess,
+	// the nodes are told what anybody can know of its newest process.
+	Reveal Verb = "reveal"
+
 	Lease Verb = "lease" // a revision gives seat a lease_ttl of for, or without for the fleet's
 
 	Write Verb = "write" // a customer writes times mails to seat, in a conversation; how=guest: its second customer does
@@ -103,7 +107,7 @@ const (
 )
 
 var verbs = []Verb{
-	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply, Outage, Erase, Archive, Hide, Expel,
+	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply, Outage, Erase, Archive, Hide, Expel, Reveal,
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
 	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }

@@ -166,6 +166,7 @@ func (s *sum) missing() (all []string) {
 		seen["cap that was used up"] = s.tally.Capped
 		seen["job"] = s.tally.Jobs
 		seen["seat that woke"] = s.tally.Woken
+		seen["takeover on a witness's word"] = s.tally.Witnessed
 		seen["reflection"] = s.tally.Reflections
 		seen["post to Slack"] = s.tally.Posts
 		seen["turn that was run again"] = s.tally.Reruns
@@ -205,6 +206,7 @@ func (s *sum) add(o outcome) {
 	s.tally.Calls += o.tally.Calls
 	s.tally.Capped += o.tally.Capped
 	s.tally.Jobs += o.tally.Jobs
+	s.tally.Witnessed += o.tally.Witnessed
 	s.tally.Woken += o.tally.Woken
 	s.tally.Turns += o.tally.Turns
 	s.tally.Deeds += o.tally.Deeds
@@ -216,6 +218,6 @@ func (s *sum) add(o outcome) {
 func (s *sum) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return fmt.Sprintf("%d seeds: %d mails, %d questions (%d timed out), %d jobs, %d reflections, %d turns (%d beside another) with %d deeds and %d outside calls, %d caps used up, %d tenures, %d turns run again and reported, %d deeds duplicated by uncounted pauses; takings %+v; nodes accepted %v; at rest after %v at the latest",
-		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.AskTimeouts, s.tally.Jobs, s.tally.Reflections, s.tally.Turns, s.tally.Overlaps, s.tally.Deeds-s.tally.Turns, s.tally.Calls, s.tally.Capped, s.tally.Tenures, s.tally.Reruns, s.tally.Duplicated, s.tally.Takings, s.granted, s.longest.Round(time.Millisecond))
+	return fmt.Sprintf("%d seeds: %d mails, %d questions (%d timed out), %d jobs, %d reflections, %d turns (%d beside another) with %d deeds and %d outside calls, %d caps used up, %d tenures (%d leases taken on a witness's word), %d turns run again and reported, %d deeds duplicated by uncounted pauses; takings %+v; nodes accepted %v; at rest after %v at the latest",
+		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.AskTimeouts, s.tally.Jobs, s.tally.Reflections, s.tally.Turns, s.tally.Overlaps, s.tally.Deeds-s.tally.Turns, s.tally.Calls, s.tally.Capped, s.tally.Tenures, s.tally.Witnessed, s.tally.Reruns, s.tally.Duplicated, s.tally.Takings, s.granted, s.longest.Round(time.Millisecond))
 }

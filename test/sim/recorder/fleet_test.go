@@ -67,6 +67,7 @@ func (f *fleet) start(ids ...string) {
 			g.Chat, g.Embeddings, g.SlackTransport, g.EmailDial = f.model.Chat("scripted"), f.embeddings, f.slack, f.provider.Dial
 			g.SandboxMachine = &f.sandboxes // from which holders read the steps of launches
 			g.Archive = f.archive
+			g.WitnessDigest = events.WitnessDigest(secretOf(twin))
 			g.Metrics = metrics.New("")
 			g.Integrate = func(context.Context, string, uint64, uint64) ([]events.PassFinding, error) { return nil, nil }
 		})
@@ -80,6 +81,9 @@ func (f *fleet) kill(n *member) {
 	n.Kill()
 	delete(f.nodes, n.ID)
 }
+
+// secretOf returns the secret of a process's witness.
+func secretOf(n *nodetest.Node) string { return "the-secret-of-" + string(n.Self) }
 
 func (f *fleet) stopAll() {
 	var stopping sync.WaitGroup

@@ -52,7 +52,7 @@ func TestRecordTheShop(t *testing.T) {
 		defer close(f.recorded)
 		f.start(nodeIDs...)
 		f.apply("we open", intern, temp)
-		for _, act := range []func(){f.syncHelp, f.refundThroughAKill, f.serveCustomers, f.stepIn, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.removeANode, f.leaveTaken, f.leaveWorkOpen} {
+		for _, act := range []func(){f.syncHelp, f.refundThroughAKill, f.serveCustomers, f.stepIn, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.loseANode, f.removeANode, f.leaveTaken, f.leaveWorkOpen} {
 			act()
 		}
 		asked := f.other(nil)
@@ -409,6 +409,16 @@ func (f *fleet) blockSpammers() {
 	if err != nil || strings.Contains(string(answer), `"errors"`) {
 		f.t.Fatalf("block: %s %v", answer, err)
 	}
+}
+
+// loseANode kills a node whose witness speaks, and starts it again.
+func (f *fleet) loseANode() {
+	victim := f.holder("designer")
+	f.kill(victim)
+	f.must(f.other(nil).Up().Host().Ended(f.t.Context(), secretOf(victim.Node)))
+	f.holder("designer")
+	f.start(victim.ID)
+	f.Advance(30 * time.Second)
 }
 
 // removeANode removes a node that was started by mistake.
