@@ -196,7 +196,7 @@ proctype node(byte i) {
 		:: late != NONE && lateBy == i -> lateBy = DEAD
 		:: else
 		fi;
-#ifndef LIVE /* a program holds up only the witness, which liveness does not count on */
+#ifndef LIVE
 		if :: owner == i -> orphan = fenceOpen(i) :: else fi;
 #endif
 		if :: owner == i -> owner = DEAD :: else fi;
@@ -328,15 +328,17 @@ proctype world() {
 	:: atomic { late == RELEASE -> owner = FREE; orphan = 0; fenced = 0; told = TTL; newEvent() }
 	:: atomic { late != NONE -> late = NONE; lateBy = FREE }
 
+#ifndef LIVE /* the seat must be served without any witness */
 	/* A keeper kills its program. A witness speaks, and node-ended is stored. */
 	:: atomic { orphan -> orphan = 0 }
 	/* variant: WITNESS_IGNORES_PROGRAMS: assertion: the witness speaks when its node has ended, whatever the programs do */
 #ifdef WITNESS_IGNORES_PROGRAMS
-	:: atomic { owner == DEAD && !calm -> owner = ENDED }
+	:: atomic { owner == DEAD -> owner = ENDED }
 #else
-	:: atomic { owner == DEAD && !calm && !orphan -> owner = ENDED }
+	:: atomic { owner == DEAD && !orphan -> owner = ENDED }
 #endif
-	:: atomic { late == CLAIM && lateBy == DEAD && !calm -> lateBy = ENDED }
+	:: atomic { late == CLAIM && lateBy == DEAD -> lateBy = ENDED }
+#endif
 
 	/* An operator fences the tenure, once. An older node's fence names no TTL. */
 	:: atomic { owner != FREE && !fenced && !calm -> fenced = 1; if :: true :: told = TTL fi; newEvent() }

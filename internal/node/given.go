@@ -108,11 +108,12 @@ type Given struct {
 	// held that lock, and whose leases may be taken at once.
 	LockDigest   string
 	Predecessors []events.Incarnation
+	// WitnessDigest is the digest of the secret of this process's witness; "" if it has none.
+	WitnessDigest string
 
 	server        *server.Server    // nil on an external broker
 	jetStream     *broker.JetStream // Store, unless that is in memory
 	witness       *witness.Witness  // nil for none
-	witnessDigest string
 	certificates  certs.Set
 	tracer        tracing.Tracer
 	spoolDir      string // for backups

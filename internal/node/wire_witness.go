@@ -66,7 +66,7 @@ func (m *machine) awaitWitness(context.Context) (err error) {
 	if m.witness == nil {
 		return nil
 	}
-	if m.witnessDigest, err = m.witness.Digest(); err != nil {
+	if m.WitnessDigest, err = m.witness.Digest(); err != nil {
 		m.warnWithoutWitness(err)
 		m.witness = nil
 	}
