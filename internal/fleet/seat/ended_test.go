@@ -1,8 +1,10 @@
 package seat_test
 
 import (
+	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -99,20 +102,65 @@ func TestAnEndIsRecordedOnceThroughAnOutage(t *testing.T) {
 	})
 }
 
+// electing is an event log that answers no claim while it has no leader.
+type electing struct {
+	seat.Leases
+	leaderless *atomic.Bool
+}
+
+func (e electing) ClaimEach(ctx context.Context, cs []commands.Claiming, unseen commands.Unseen) []commands.Claimed {
+	if e.leaderless.Load() {
+		return slices.Repeat([]commands.Claimed{{Err: events.ErrUnavailable}}, len(cs))
+	}
+	return e.Leases.ClaimEach(ctx, cs, unseen)
+}
+
 // The log elects its leaders when a node ends, so the first claims may get no answer.
 func TestClaimsAfterAnEndAreSoonRepeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, b, c := witnessedFleet(t, 2)
-		c.Kill()
-		for _, n := range []*seattest.Node{a, b} {
-			n.Conn.Faults.Refuse(events.StreamFleet, f.Subjects.Families(events.KindSeat), 1, events.ErrUnavailable)
-		}
-		reveal(t, "c", a)
+		f := seattest.New(t, ttl)
+		leveltest.Raise(t, f.Conn)
+		f.Seats("dev")
+		a := witnessed(f, "a")
+		holds(f, []*seattest.Node{a}, 1)
+		var leaderless atomic.Bool
+		b := f.Start(seattest.Config{ID: "b", Leases: func(l seat.Leases) seat.Leases { return electing{l, &leaderless} }})
+		f.Advance(11 * time.Second)
 
-		if took := holds(f, []*seattest.Node{a, b}, 3, 3); took > time.Second {
-			t.Errorf("the seats waited for the next interval: %v", took)
+		leaderless.Store(true)
+		a.Kill()
+		reveal(t, "a", b)
+		leaderless.Store(false)
+
+		if took := holds(f, []*seattest.Node{b}, 1); took > time.Second {
+			t.Errorf("the seat waited for the next interval: %v", took)
 		}
 	})
+}
+
+// A holder learns from its tenure whether the one before it is dead, or may only be slow.
+func TestATenureSaysWhetherItsFormerHolderHasEnded(t *testing.T) {
+	for _, secret := range []string{"a", "never revealed"} {
+		t.Run(secret, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := seattest.New(t, ttl)
+				leveltest.Raise(t, f.Conn)
+				f.Seats("dev")
+				a := witnessed(f, "a")
+				holds(f, []*seattest.Node{a}, 1)
+				tenures := make(chan commands.Tenure, 1)
+				part := seattest.Part{Called: "spy", OnUp: func(_ context.Context, s component.Held) error { tenures <- s.Tenure; return nil }}
+				b := f.Start(seattest.Config{ID: "b", Parts: func(*seattest.Node) []component.Part { return []component.Part{part} }})
+
+				a.Kill()
+				reveal(t, secret, b)
+
+				if got, want := (<-tenures).FormerEnded, secret == "a"; got != want {
+					t.Errorf("FormerEnded is %t, want %t", got, want)
+				}
+			})
+		})
+	}
 }
 
 func TestNothingElseProvesAnEnd(t *testing.T) {
@@ -142,8 +190,9 @@ func TestALateClaimOfAnEndedNodeIsTakenOver(t *testing.T) {
 		f, a, b, c := witnessedFleet(t, 2)
 		c.Kill()
 		reveal(t, "c", a)
-		deafen := func(deaf bool) { a.Conn.Faults.Deafen(deaf); b.Conn.Faults.Deafen(deaf) }
-		deafen(true) // or a survivor might claim first
+		a.Host.Wake() // which uses up the early pass that the revision would bring
+		b.Host.Wake()
+		synctest.Wait()
 		f.Seats(append(handles(6), "new")...)
 
 		dead := commands.New(seattest.NewLog(f.Conn), f.Subjects, c.Self)
@@ -151,7 +200,6 @@ func TestALateClaimOfAnEndedNodeIsTakenOver(t *testing.T) {
 		if _, err := dead.Claim(t.Context(), events.SeatLease("new"), claim, a.LogClock().UnseenFor); err != nil {
 			t.Fatal(err)
 		}
-		deafen(false)
 		synctest.Wait()
 
 		if got := seattest.Holders("new", a, b); len(got) != 1 {
