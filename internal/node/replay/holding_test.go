@@ -14,7 +14,13 @@ import (
 // withoutRenewals returns the history of the killed node as an archive has it, up to a position of FLEET.
 func withoutRenewals(t *testing.T, upTo uint64) []byte {
 	t.Helper()
-	reader, err := audit.NewReader(bytes.NewReader(histories(t)["killed-node"]))
+	return archived(t, histories(t)["killed-node"], upTo)
+}
+
+// archived is withoutRenewals for any history.
+func archived(t *testing.T, history []byte, upTo uint64) []byte {
+	t.Helper()
+	reader, err := audit.NewReader(bytes.NewReader(history))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,6 +68,29 @@ func TestHoldingOfAKilledNode(t *testing.T) {
 func TestNoRenewalsAreNoLapse(t *testing.T) {
 	got := ask(t, serve(t, withoutRenewals(t, 76)), `{ node(id: "node-1") { state } tenures(handle: "writer") { edges { node { end lapse { lapsedBy } } } } }`)
 	if !strings.Contains(got, `"state":"UNKNOWN"`) || !strings.Contains(got, `{"end":null,"lapse":{"lapsedBy":null}}`) {
+		t.Errorf("got %s", got)
+	}
+}
+
+// The history ends with the proof that the designer's node has ended, before any takeover, and has no renewals.
+func TestAnEndedNodeHasLapsed(t *testing.T) {
+	shop := histories(t)["shop"]
+	reader, err := audit.NewReader(bytes.NewReader(shop))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var end events.Message
+	for end.Header.Get(events.HeaderType) != "node-ended" {
+		entry, err := reader.Next()
+		if err != nil {
+			t.Fatal(err)
+		}
+		end = entry.Message
+	}
+
+	query := fmt.Sprintf(`{ node(id: %q) { state } holding(handle: "designer") { certainty } }`, events.NodeIn(end.Subject))
+	got := ask(t, serve(t, archived(t, shop, end.Seq)), query)
+	if !strings.Contains(got, `"state":"LAPSED"`) || !strings.Contains(got, `"certainty":"LAPSED"`) {
 		t.Errorf("got %s", got)
 	}
 }
