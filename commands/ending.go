@@ -16,7 +16,7 @@ type Ends func(events.Incarnation) uint64
 func (s *Shell) EndNode(ctx context.Context, owner events.Incarnation, secret string) error {
 	lease := events.NodeLease(owner.NodeID())
 	now, err := s.Lease(ctx, lease)
-	if err != nil || now.Status == aggregates.LeaseFree && now.Former == owner {
+	if err != nil || (now.Status == aggregates.LeaseFree && now.Former == owner) {
 		return err
 	}
 

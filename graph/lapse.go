@@ -107,7 +107,9 @@ func (r *reading) lapseOf(ctx context.Context, t projections.Tenure) (_ *model.L
 
 	err = r.read(ctx, func(reader projections.Reader) error {
 		n, _, err := reader.Node(t.NodeID())
-		e.ended = n.EndOf(t.Owner).At
+		if err == nil {
+			e.ended = n.EndOf(t.Owner).At
+		}
 		return err
 	})
 

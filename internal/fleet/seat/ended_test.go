@@ -260,7 +260,8 @@ func TestAHandoffEndsWithEitherNode(t *testing.T) {
 	for _, victim := range []string{"a", "b"} {
 		t.Run(victim, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f, turn := seattest.New(t, ttl), make(longTurns)
+				f := seattest.New(t, ttl)
+				turn := make(longTurns)
 				defer close(turn)
 				leveltest.Raise(t, f.Conn)
 				f.Seats("dev")

@@ -8,9 +8,11 @@ type witnesses struct {
 	ends    map[uint64]events.Incarnation // whose end the event at a position has proven
 }
 
-func (w witnesses) reported(owner events.Incarnation, facts *events.NodeFacts) {
+// said takes in what a process says of itself. facts may be nil.
+func (a *Auditor) said(owner events.Incarnation, facts *events.NodeFacts) {
+	a.company.reported(owner, facts)
 	if facts != nil && facts.Witness != "" {
-		w.digests[owner] = facts.Witness
+		a.witnesses.digests[owner] = facts.Witness
 	}
 }
 

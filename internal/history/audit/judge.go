@@ -7,18 +7,14 @@ import "github.com/seat-tenure/tenure/events"
 func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 	switch e := rec.Event.(type) {
 	case events.LeaseClaimed:
-		a.company.reported(e.Owner, e.Node)
-		a.witnesses.reported(e.Owner, e.Node)
+		a.said(e.Owner, e.Node)
 		a.claimed(rec, e)
 	case events.LeaseRenewed:
 		a.extended(rec, e.Lease, e.Epoch, e.Owner, "was renewed")
 		a.namedTTL(e.Lease, e.Epoch, e.Owner, e.TTL, "was renewed")
 	case events.NodeReported:
-		a.company.reported(e.Owner, &e.Node)
-		a.witnesses.reported(e.Owner, &e.Node)
+		a.said(e.Owner, &e.Node)
 		a.extended(rec, e.Lease, e.Epoch, e.Owner, "reported on its node")
-	case events.NodeEnded:
-		a.nodeEnded(rec, e)
 	case events.LeaseReleased:
 		a.released(rec, e)
 	case events.LeaseFenced:
@@ -71,15 +67,17 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 	case events.ObjectsCollected:
 		a.collected(e)
 	default:
-		return a.judgeArchived(rec)
+		return a.judgeProofs(rec)
 	}
 
 	return true
 }
 
-// judgeArchived is judgeFleet for the events that only a fleet with an archive has.
-func (a *Auditor) judgeArchived(rec events.Recorded) bool {
+// judgeProofs is judgeFleet for the events that prove something: a process's end, and those of the archive.
+func (a *Auditor) judgeProofs(rec events.Recorded) bool {
 	switch e := rec.Event.(type) {
+	case events.NodeEnded:
+		a.nodeEnded(rec, e)
 	case events.CallAttested:
 		a.attested(rec, e)
 	case events.CallConcluded:

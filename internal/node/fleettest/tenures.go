@@ -74,7 +74,7 @@ func Tenures(all []events.Recorded, ttl time.Duration) (tenures map[string][]*Te
 			}
 			if len(known) > 0 {
 				before := known[len(known)-1]
-				before.Crashed = before.restartedBy(e) || e.Over.Dead() && ended[before.Owner]
+				before.Crashed = before.restartedBy(e) || (e.Over.Dead() && ended[before.Owner])
 				if unseen := r.At.Sub(before.last); !before.released && !before.Crashed && unseen < before.ttl {
 					wrong("FLEET %d: %s is claimed by %s over %s, unseen for %v", r.Seq, e.Lease, e.Owner, before.Owner, unseen)
 				}
