@@ -267,6 +267,7 @@ func TestAHandoffEndsWithEitherNode(t *testing.T) {
 				f.Seats("dev")
 				a := f.Start(seattest.Config{ID: "a", Witness: events.WitnessDigest("a"), Gates: turn})
 				holds(f, []*seattest.Node{a}, 1)
+
 				b := witnessed(f, "b")
 				if victim == "b" {
 					b.Conn.Faults.Deafen(true) // so the handoff waits for it
