@@ -75,6 +75,7 @@ func TestCase35ClocksOfBrokerAndNode(t *testing.T) {
 	}
 
 	victim := w.nodes[5]
+	victim.process.KillWitness() // so that only the clocks can tell
 	if err := victim.end(syscall.SIGKILL, 0); err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 
 const readmePage = "../../README.md"
 
-// followReadme follows the README. The short form ends before the three nodes, which wait for a lease to lapse.
+// followReadme follows the README. The short form ends before the three nodes, which take long to start.
 func (r *docsRun) followReadme(blocks []docsBlock) {
 	for _, b := range blocks {
 		b.text = r.atNode(b.text)

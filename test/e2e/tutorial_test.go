@@ -30,7 +30,7 @@ const (
 // is written into the chat.
 func TestTutorial(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it waits for a lease to lapse")
+		t.Skip("it starts three nodes")
 	}
 	t.Parallel()
 	ollama := httptest.NewServer(modeltest.New(llm.ChatCompletions, tutorialModel))

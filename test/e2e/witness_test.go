@@ -243,6 +243,30 @@ func TestWitnessWaitsForEveryKeeper(t *testing.T) {
 	}
 }
 
+// TestSandboxDoesNotHoldUpTheWitness: with leases of ten minutes, a killed node's seat moves while its sandbox goes on.
+func TestSandboxDoesNotHoldUpTheWitness(t *testing.T) {
+	t.Parallel()
+	dir, company := jobCompany(t)
+	url := externalBroker(t)
+	a := startNode(t, fleetNode(t, "a", url, company, "--coordination-lease-ttl-seconds", "600")...)
+	id := a.suspend("run").ID
+	fleettest.Eventually(t, time.Minute, "the command runs", func() bool { return a.must(nil, "job", "logs", id) == "begun\n" })
+	sandbox := a.below("_sandboxes")[0]
+	b := startNode(t, fleetNode(t, "b", url, company, "--coordination-lease-ttl-seconds", "600")...)
+	b.awaitReady()
+
+	a.Kill()
+	b.awaitHeld(0, 1, fleetLimit)
+	if sandbox.ended() {
+		t.Error("the sandbox has ended with its node")
+	}
+
+	if err := os.Remove(dir + "/gate"); err != nil {
+		t.Fatal(err)
+	}
+	awaitNoSandbox(t, startNode(t, a.Cmd.Args[1:]...))
+}
+
 // TestWithoutProofTheLeaseLapses: a frozen node's witness says nothing, and a node whose witness was killed warns and goes on.
 func TestWithoutProofTheLeaseLapses(t *testing.T) {
 	t.Parallel()

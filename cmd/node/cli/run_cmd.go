@@ -28,7 +28,7 @@ func runCommand() *cobra.Command {
 			"its running turn. After five minutes, or at a second signal, it ends the turns that\n" +
 			"still run. The seats' next holders repeat these turns, except those that have already\n" +
 			"changed something outside: they count as failed. A third signal ends the process\n" +
-			"immediately, and the seats lapse after one lease TTL.\n\n" +
+			"immediately, without handing its seats over.\n\n" +
 			"On SIGHUP, which a closing terminal sends too, the node reads the API's tokens and\n" +
 			"certificate again, opens the file of logging.file again, and goes on.\n\n" +
 			"With --company, the node applies that file as the company's newest revision, unless the\n" +

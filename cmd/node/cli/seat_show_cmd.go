@@ -34,8 +34,8 @@ func (c *cli) seatShowCommand() *cobra.Command {
 		SuggestFor: []string{"status", "info", "get", "describe", "inspect"},
 		Short:      "one seat: holder, why its last turn failed, and its last tenures",
 		Long: fmt.Sprintf(`Shows who holds a seat, the epoch, when the lease ends without a renewal, and how each
-of the last %d tenures ended. LAPSED means that the holder stopped renewing, and that
-another claim ended its tenure.
+of the last %d tenures ended. LAPSED means that the holder died or stopped renewing,
+and that another claim ended its tenure.
 
 The last error says why the newest turn failed, and is shown until a turn completes. If the
 error is long, only its beginning and end are kept. A tool that is shown as withheld is not

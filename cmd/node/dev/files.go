@@ -137,7 +137,7 @@ var fleetFileNotes = map[string]string{
 	"stream.cluster.routes":          "every server, this one too; the same on each",
 	"stream.urls":                    "the nodes that carry the log",
 	"coordination.type":              "leases ride the stream that all nodes share",
-	"coordination.lease_ttl_seconds": "a killed node's seats are taken after so long",
+	"coordination.lease_ttl_seconds": "a frozen node's seats are taken after so long",
 }
 
 // fleetEnviron is the environment of the nodes: without the variables that would

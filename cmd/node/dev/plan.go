@@ -33,7 +33,7 @@ const (
 	logNodes      = 3
 	maxFleetNodes = maxChildren
 
-	// fleetTTLSeconds is the shortest that a replicated stream allows: killing a
+	// fleetTTLSeconds is the shortest that a replicated stream allows: losing a
 	// node is what such a fleet is for, and nobody wants to wait.
 	fleetTTLSeconds = nodeconfig.MinReplicatedTTLSeconds
 

@@ -54,7 +54,7 @@ Four things to try in another terminal:
   %[2]s node ls
   %[2]s audit
 
-%[6]sThen kill a node, and see the others take its seats once its leases lapse:
+%[6]sThen kill a node, and see the others take its seats:
 
   kill -9 $(cat %[4]s)
 

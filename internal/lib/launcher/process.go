@@ -126,6 +126,12 @@ func (p *Process) Kill() {
 
 // KillUnwitnessed is Kill for a node and its witness, as when their machine is lost: no other node hears of it.
 func (p *Process) KillUnwitnessed() {
+	p.KillWitness()
+	p.Kill()
+}
+
+// KillWitness ends the witness of a node, if it has one.
+func (p *Process) KillWitness() {
 	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", p.Cmd.Process.Pid))
 	for _, list := range lists {
 		children, _ := os.ReadFile(list) // threads and processes may end meanwhile
@@ -137,7 +143,6 @@ func (p *Process) KillUnwitnessed() {
 			}
 		}
 	}
-	p.Kill()
 }
 
 // KillGroup is Kill for a process that was started with Setpgid, and for its children in that group.
