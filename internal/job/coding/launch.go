@@ -308,11 +308,14 @@ func (l *Launcher) endLaunch(ctx context.Context, launched job.Record, end func(
 func (l *Launcher) update(ctx context.Context, key string, decide func(job.Record) (job.Record, bool, error)) error {
 	return l.seat.Update(ctx, key, func(j job.Record) (job.Record, bool, error) {
 		j, changed, err := decide(j)
+		if err != nil {
+			return j, changed, err
+		}
 		if job.KeepsCheckpoint(j) && l.Shell.Level() < level.Seven {
 			j = job.SayNeedsLevel(j)
 		}
 
-		return j, changed, err
+		return j, changed, nil
 	})
 }
 
