@@ -99,7 +99,7 @@ func (b *eachBatch) run(ctx context.Context) {
 
 // sends begins to write what is left.
 func (b *eachBatch) sends(ctx context.Context) *sends {
-	return newSends(ctx, b.batch(), b.stream.AppendBatch)
+	return b.log.newSends(ctx, b.name, b.batch(), b.stream.AppendBatch)
 }
 
 // start refuses members that could not be recognised.

@@ -67,8 +67,9 @@ type Conn struct {
 
 	wakes     *wakes
 	replies   replies
+	elections elections
 	suspected chan struct{}  // see suspect
-	running   sync.WaitGroup // the loops of wakes, seekLeader and leaveFrozen
+	running   sync.WaitGroup // the loops of wakes, hearElections, seekLeader and leaveFrozen
 
 	lifeline
 	refused atomic.Bool // by a server, since the connection broke
@@ -206,8 +207,12 @@ func (c *Conn) options(cfg ConnectConfig) (string, []nats.Option, error) {
 func (c *Conn) Connected() bool { return c.nc.IsConnected() }
 
 // forbidden says whether the broker's last word was that this user may not do something.
-// The request itself got no answer.
-func (c *Conn) forbidden() bool { return errors.Is(c.nc.LastError(), nats.ErrPermissionViolation) }
+// The request itself got no answer. A node can do without hearing of elections.
+func (c *Conn) forbidden() bool {
+	err := c.nc.LastError()
+
+	return errors.Is(err, nats.ErrPermissionViolation) && !strings.Contains(err.Error(), electedSubject)
+}
 
 // Close ends the connection and waits until the client has let go of it.
 func (c *Conn) Close() {

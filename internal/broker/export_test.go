@@ -140,3 +140,23 @@ func NewestMarker(ctx context.Context, store Store, st events.Stream, upTo uint6
 	}
 	return markerUpTo(ctx, store, st, newest, upTo)
 }
+
+// WithElections is a store whose streams can get a new leader.
+type WithElections struct {
+	Store
+	leaders elections
+}
+
+func (w *WithElections) elections() *elections { return &w.leaders }
+
+// Elect returns after the last echo.
+func (w *WithElections) Elect(ctx context.Context, st events.Stream) {
+	w.leaders.elected(w.Subjects().StreamName(st), ctx.Done())
+}
+
+var PastElection = pastElection
+
+// Forbidden reports whether a connection would take its last error for a missing permission.
+func Forbidden(nc *nats.Conn) bool { return (&Conn{nc: nc}).forbidden() }
+
+const ElectedSubject = electedSubject

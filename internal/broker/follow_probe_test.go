@@ -136,7 +136,7 @@ func TestFirstAnswer(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
 				defer cancel()
 				began, silences := time.Now(), 0
-				_, err := broker.FirstAnswer(ctx, time.Second, func() { silences++ }, func(ctx context.Context) (time.Time, error) {
+				_, err := broker.FirstAnswer(ctx, time.Second, func(*time.Timer) func() { return func() {} }, func() { silences++ }, func(ctx context.Context) (time.Time, error) {
 					var answer <-chan time.Time
 					if time.Since(began) >= c.election {
 						answer = time.After(c.latency)

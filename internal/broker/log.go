@@ -35,7 +35,8 @@ const (
 // store a second copy, with the same event id: readers know it by that.
 //
 // Unconditional writes are repeated only where the broker itself knows a repeat:
-// by Nats-Msg-Id, or in a write-once stream.
+// by Nats-Msg-Id, or in a write-once stream. Others are sent again only after a refusal that
+// stored nothing, or to a new leader of TURNS, whose readers tolerate copies.
 //
 // Log reads no clock. To count time from a write, read your own clock before the call:
 // the write may be repeated here (Schedule14).
@@ -101,14 +102,17 @@ func (l *Log) settle(ctx context.Context, st events.Stream, ws []events.Write, s
 
 // outcome makes the first send itself: most are answered before another goroutine is needed to look after them.
 func (l *Log) outcome(ctx context.Context, st events.Stream, ws []events.Write, send func(context.Context, []events.Write) (uint64, error)) (r events.Receipt, err error) {
-	sent, late := newSends(ctx, ws, send), make(chan struct{})
+	sent := l.newSends(ctx, st, ws, send)
+	late := make(chan struct{})
 	sent.open = 1
 	silent := time.AfterFunc(repeatAfter, func() {
 		defer close(late)
 		defer sent.close()
 		r, err = l.repeat(sent, st, answer{err: errSilent})
 	})
+	done := sent.hurry(silent)
 	first := sent.answer(ws)
+	done()
 	if !silent.Stop() {
 		sent.answers <- first
 		<-late
@@ -163,8 +167,8 @@ func (l *Log) repeat(sent *sends, st events.Stream, got answer) (events.Receipt,
 				return events.Receipt{Seq: seq}, nil
 			}
 		}
-		if p.kind == proofNone {
-			pause = settleFor // it is sent once
+		if p.kind == proofNone && sent.open > 0 {
+			pause = settleFor // a repeat could store a second copy
 		}
 		var ok bool
 		if got, ok = sent.next(pause); !ok {

@@ -60,6 +60,7 @@ func Open(ctx context.Context, conn *Conn, cfg Config) (*JetStream, error) {
 		conn.Close()
 		return nil, err
 	}
+	j.hearElections()
 	j.repeatPurges(ctx)
 	return j, nil
 }
@@ -122,6 +123,7 @@ func (j *JetStream) Over(conn *Conn) *JetStream {
 	for st, s := range j.streams {
 		o.streams[st] = &jsStream{settings: s.settings, js: o, queue: s.queue}
 	}
+	o.hearElections()
 	return o
 }
 

@@ -12,7 +12,7 @@ import (
 type proofKind int
 
 const (
-	proofNone   proofKind = iota // it cannot: it is sent once
+	proofNone   proofKind = iota // it cannot: it is not sent again while it may be stored
 	proofDedupe                  // the broker does, by Nats-Msg-Id
 	proofBeside                  // its check is on another subject: look for the command id
 	proofNext                    // exact: it is the first message after its check's position

@@ -8,8 +8,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// repeatAfter is how long a write waits for its answer before it is sent again: a write
-// that reached a stream without a leader is never answered.
+// repeatAfter is how long a write waits for its answer before it is sent again, unless a new leader
+// announces itself: a write that reached a stream without a leader is never answered.
 const repeatAfter = DefaultTimeout
 
 // errSilent says that no send has been answered yet; any of them still may be.
@@ -23,6 +23,7 @@ type sends struct {
 	cancel  context.CancelFunc
 	ws      []events.Write // what is sent next
 	send    func(context.Context, []events.Write) (uint64, error)
+	hurry   func(*time.Timer) (done func()) // see elections.hurry
 	answers chan answer
 	open    int // sends without an answer
 }
@@ -33,8 +34,14 @@ type answer struct {
 }
 
 // newSends begins a write, which ends after settleFor or with close.
-func newSends(ctx context.Context, ws []events.Write, send func(context.Context, []events.Write) (uint64, error)) *sends {
+func (l *Log) newSends(ctx context.Context, st events.Stream, ws []events.Write, send func(context.Context, []events.Write) (uint64, error)) *sends {
 	s := &sends{ws: ws, send: send, answers: make(chan answer)}
+	stream := l.store.Subjects().StreamName(st)
+	leaders := l.store.elections()
+	if st != events.StreamTurns && proofOf(st, ws).kind == proofNone {
+		leaders = nil // the new leader may have the first copy
+	}
+	s.hurry = func(t *time.Timer) func() { return leaders.hurry(stream, t) }
 	s.ctx, s.cancel = context.WithTimeout(ctx, settleFor)
 	return s
 }
@@ -69,11 +76,12 @@ func (s *sends) next(pause time.Duration) (a answer, ok bool) {
 	return s.again(), true
 }
 
-// within waits so long for the answer to an earlier send. Once the context has ended,
-// each send answers at once what it knows.
+// within waits so long for the answer to an earlier send, or until the stream has a new leader. Once
+// the context has ended, each send answers at once what it knows.
 func (s *sends) within(d time.Duration) (a answer, came bool) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
+	defer s.hurry(timer)()
 	select {
 	case a = <-s.answers:
 	case <-timer.C:

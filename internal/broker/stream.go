@@ -128,6 +128,8 @@ type Store interface {
 	// floors is what this process has seen of the streams, for Log. A wrapper has it
 	// from the store that it embeds.
 	floors() *floors
+	// elections tells Log of new leaders.
+	elections() *elections
 	// restoration is for RestorationOf.
 	restoration() Restoration
 	// lossAccepted reports whether the server in this process has given up damaged records. A marker
