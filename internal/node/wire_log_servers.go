@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/broker/peer"
@@ -50,6 +51,8 @@ func (n *Node) wireLogServers() module {
 	if n.server != nil && n.Config.Clustered() {
 		m.loops = append(m.loops, func(ctx context.Context) error { return removed.DismissVoters(ctx, n.server, n.Store, n.Log) })
 		m.awaitStop = n.awaitServerRemoval
+		// A node of 0.6.0 believes a leader that heard a majority within 3 s, so it could run a turn twice after a quick election.
+		n.server.AllowCampaigns(func() bool { return n.shell.Level() >= level.Seven })
 	}
 	if n.gathersLeaders() {
 		m.loops = append(m.loops, func(ctx context.Context) error { return n.server.GatherLeaders(ctx, js) })

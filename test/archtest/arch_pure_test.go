@@ -10,7 +10,7 @@ import (
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
 const pure paths = `events/... aggregates/... sagas/... projections/...
-	internal/broker/resize internal/broker/vitals internal/mail/explain internal/mail/outcome
+	internal/broker/election internal/broker/resize internal/broker/vitals internal/mail/explain internal/mail/outcome
 	internal/lib/errcode internal/lib/lazy internal/lib/plainjson internal/lib/shorten internal/lib/timing`
 
 // impure are standard packages that reach outside the arguments.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	natsserver "github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
 	"golang.org/x/time/rate"
 )
 
@@ -72,3 +73,13 @@ func (s *Server) AdmitsSender(client natsserver.ClientAuthentication) bool {
 	sender := &natsserver.User{Username: clientUser, Account: natsserver.NewAccount("SENDERS")}
 	return (&clientCheck{ns: s.ns, users: []*natsserver.User{sender}, second: "second"}).Check(client)
 }
+
+const HelloSubject = helloSubject
+
+var SetElectionTimer = setElectionTimer
+
+func (s *Server) RaftGroups() (map[string]natsserver.RaftNode, error) { return raftGroups(s.ns) }
+
+func (s *Server) ConnectAsSystem() (*nats.Conn, error) { return s.connectAsSystem() }
+
+func Private[T any](owner any, name string) (*T, error) { return private[T](owner, name) }

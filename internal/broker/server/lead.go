@@ -61,9 +61,15 @@ func (s *Server) Unfit(name string) string {
 	return ""
 }
 
-// FleetLeader returns the name of the server that leads FLEET in a cluster, or "" if this one knows none.
+// FleetLeader returns the name of the server that leads FLEET in a cluster, or "" if this one reaches none.
 func (s *Server) FleetLeader(subjects events.Subjects) string {
-	return s.leaders()[subjects.StreamName(events.StreamFleet)]
+	leader := s.leaders()[subjects.StreamName(events.StreamFleet)]
+	voters, _ := s.Voters() // a server that holds its timers back never forgets its last leader
+	if i := findMember(voters, leader); i < 0 || !voters[i].Online {
+		return ""
+	}
+
+	return leader
 }
 
 // Successor returns the name of the member with that name or ID, or the refusal to make it the leader.

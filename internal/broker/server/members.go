@@ -40,8 +40,10 @@ func addSystemUser(opts *natsserver.Options) (password string, err error) {
 	return user.Password, nil
 }
 
-func (s *Server) connectAsSystem() (*nats.Conn, error) {
-	return nats.Connect("", nats.InProcessServer(s.ns), nats.UserInfo(systemUser, s.systemSecret), nats.NoReconnect())
+func (s *Server) connectAsSystem(more ...nats.Option) (*nats.Conn, error) {
+	opts := []nats.Option{nats.InProcessServer(s.ns), nats.UserInfo(systemUser, s.systemSecret), nats.NoReconnect()}
+
+	return nats.Connect("", append(opts, more...)...)
 }
 
 // Member is a server that has a vote in an embedded cluster.

@@ -111,6 +111,9 @@ type Server struct {
 	store   damage.Store
 	sealing func() // at the first Shutdown; nil unless the server has started with a store that it flushes
 
+	stopElector func()                      // nil for a single server and a scout
+	mayCampaign atomic.Pointer[func() bool] // see AllowCampaigns
+
 	panel     *panel
 	condemned sync.Once
 	retired   chan struct{} // see AwaitDamage
@@ -157,7 +160,7 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.panel.own.Crashed = crashed
+	s.panel.change(func() { s.panel.own.Crashed = crashed })
 	if !cfg.NoSync {
 		s.sealing = sync.OnceFunc(func() { s.seal(context.WithoutCancel(ctx)) })
 	}
@@ -221,6 +224,14 @@ func (c Config) start(ctx context.Context, scout bool) (*Server, error) {
 		<-ready
 		return nil, c.explain(err)
 	}
+	if c.Cluster == nil || scout {
+		return s, nil
+	}
+	if s.stopElector, err = s.startElector(ctx); err != nil {
+		s.Shutdown()
+		return nil, c.explain(err)
+	}
+
 	return s, nil
 }
 
@@ -320,7 +331,7 @@ func (c Config) encrypt(opts *natsserver.Options) error {
 	return err
 }
 
-// A server closes its route to one that has not answered for 3 to 4 s, just before the earliest
+// A server closes its route to one that has not answered for 3 to 4 s, just before NATS's own earliest
 // election. From then on, writes to a lost leader fail at once and are sent again, instead of waiting.
 const (
 	routePingEvery = time.Second
@@ -388,6 +399,9 @@ func (s *Server) NodeURL() string {
 // to be closed before. Not the lame-duck way: without a listener that does
 // nothing.
 func (s *Server) Shutdown() {
+	if s.stopElector != nil {
+		s.stopElector()
+	}
 	s.ns.Shutdown()
 	s.ns.WaitForShutdown()
 	if s.sealing != nil {

@@ -33,8 +33,8 @@ const (
 	mendedFor = 10 * time.Minute
 )
 
-// Watch looks after the server's health until ctx ends: its files, its disk's speed and its link to the others. It must
-// have returned before Shutdown.
+// Watch looks after the server's health until ctx ends: its files and its disk's speed. It must have returned
+// before Shutdown.
 func (s *Server) Watch(ctx context.Context, subjects events.Subjects) error {
 	isMail := func(stream string) bool { return stream == subjects.StreamName(events.StreamMail) }
 	isRest := func(stream string) bool { return !isMail(stream) }
@@ -44,7 +44,7 @@ func (s *Server) Watch(ctx context.Context, subjects events.Subjects) error {
 	g.Go(func() error { return s.scrub(ctx, isRest, scrubRestRate, scrubRestPause) })
 	loops := []func(context.Context) error{s.measureFlushes, s.watchDisk}
 	if s.servers > 1 {
-		loops = append(loops, s.talk, s.serveInspections, s.serveFlaws, s.compare, s.watchLink)
+		loops = append(loops, s.talk, s.serveInspections, s.serveFlaws, s.compare)
 	}
 	for _, loop := range loops {
 		g.Go(func() error { return loop(ctx) })

@@ -7,18 +7,15 @@ import (
 )
 
 const (
-	// LinkRound is the least time between two observations of a Link.
-	LinkRound = 500 * time.Millisecond
-	// silentRounds make 3 s, after which a server may call for an election.
-	silentRounds = 6
+	// silentRounds are a loss. They are the rounds of package election, and make 3 s with those before it finds a server silent.
+	silentRounds = 24
 
 	// A server flaps if it has lost the others so often in so long.
 	flaps      = 3
 	flapWindow = 10 * time.Minute
 )
 
-// Link follows whether a server hears the others. One that does not calls for elections in vain, and its higher term
-// deposes the leaders when it returns.
+// Link follows whether a server hears the others. While it does not, its seats wait, and the log has no copy to spare.
 //
 // It counts rounds and not time, so a process that was starved or frozen does not blame the network.
 type Link struct {
@@ -27,7 +24,7 @@ type Link struct {
 	losses []time.Time
 }
 
-// Observe takes one round: whether a message of any other server has arrived. It returns the link's problem, or "".
+// Observe takes one round: whether any other server is heard. It returns the link's problem, or "".
 func (l *Link) Observe(heard bool, now time.Time) (problem string) {
 	l.met = l.met || heard
 	l.silent++
@@ -43,5 +40,5 @@ func (l *Link) Observe(heard bool, now time.Time) (problem string) {
 		return ""
 	}
 
-	return fmt.Sprintf("has lost the other servers %d times in %d minutes, and each return can stall all seats", len(l.losses), flapWindow/time.Minute)
+	return fmt.Sprintf("has lost the other servers %d times in %d minutes", len(l.losses), flapWindow/time.Minute)
 }

@@ -226,7 +226,9 @@ func TestLink(t *testing.T) {
 			if round == 'z' {
 				i += 3600
 			}
-			problem = link.Observe(round == 'h', second(i))
+			for range 4 {
+				problem = link.Observe(round == 'h', second(i))
+			}
 		}
 		if (problem != "") != want {
 			t.Errorf("%s: got %q", rounds, problem)
