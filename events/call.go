@@ -20,7 +20,7 @@ type OutsideCall struct {
 	Began    time.Time `json:"began"`
 	// Repeats is set if the call was made under the ids of an earlier one. EventIDs are then those of that call.
 	Repeats *CallRepeat `json:"repeats,omitempty"`
-	// Wait is how long the call may still be under way after its tenure has ended. Only seats with lease_ttl set it.
+	// Wait is how long the call may still be under way after its tenure has ended. Only a server's call has it.
 	Wait Millis `json:"wait_ms,omitempty"`
 	// Thread is the TurnToken of the call's conversation. Below feature level 5, only a call with a Wait has it.
 	Thread string `json:"thread,omitempty"`

@@ -193,7 +193,7 @@ func (s *seat) finishCalls(ctx context.Context) {
 // a seat that runs many.
 const maxDropping = 8
 
-// dropCalls drops the records of those calls whose mail the ledger has, unless an erasure needs them.
+// dropCalls drops the records of those calls whose mail the ledger has, unless an erasure or a later turn needs them.
 func (s *seat) dropCalls(ctx context.Context, calls []knowledge.Called) error {
 	done := map[string]bool{}
 	open := func(mail string) bool {
@@ -206,6 +206,9 @@ func (s *seat) dropCalls(ctx context.Context, calls []knowledge.Called) error {
 
 	for _, c := range calls {
 		if slices.ContainsFunc(c.EventIDs, erased) { // after a crash, it may be the only sign that the turn was shared
+			continue
+		}
+		if _, is := s.unreturned(c); is { // later turns of its conversation must not act yet
 			continue
 		}
 		if time.Since(c.Row.At) < broker.CompletionsStay && slices.ContainsFunc(c.EventIDs, open) {

@@ -3,7 +3,7 @@ package memory
 import (
 	"context"
 	"errors"
-	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
@@ -15,6 +15,10 @@ import (
 // maxMisses is how often the log may lack the beginning of a call before it counts as never stored, or erased. A write
 // that got no answer may be stored a little later.
 const maxMisses = 8
+
+// clockSlack is far more than clocks differ, and than a call takes to leave once it is on record. Only the clocks can say that a
+// call is long over if the seat has slept or moved since.
+const clockSlack = time.Hour
 
 // Returned is Called for a call that may outlive its tenure (docs/design/turns.md). It returns once the result is
 // stored, nothing is left to store, or ctx ends.
@@ -63,33 +67,49 @@ func (m *Memories) keepReturned(ctx context.Context, tenure commands.Tenure, c e
 	return err
 }
 
-// Unreturned returns the last call in this thread or for this mail, and the epoch that made it, if that was an earlier
-// tenure, the call has a Wait, and its outcome is unknown. It reads the call's row again, because that tenure may have
-// recorded the result since.
-func (m *Memories) Unreturned(ctx context.Context, tenure commands.Tenure, thread string, mail []string) (_ events.OutsideCall, epoch uint64, ok bool) {
+// Unreturned implements turn.Memory. It reads the rows of the calls again, because their tenure may have recorded the results since.
+func (m *Memories) Unreturned(ctx context.Context, tenure commands.Tenure, thread string, mail []string) (calls []turn.FormerCall) {
 	s := m.in(tenure)
 	if s == nil {
-		return events.OutsideCall{}, 0, false // this node is giving the seat up, and starts no call
+		return nil // this node is giving the seat up, and starts no call
 	}
-	var last knowledge.Called
-	s.ask(func(k *knowledge.Seat) {
-		for _, c := range k.CallsIn(thread, mail) {
-			if c.Wait > 0 || slices.ContainsFunc(c.EventIDs, func(id string) bool { return slices.Contains(mail, id) }) {
-				last = c
+
+	var known []knowledge.Called
+	s.ask(func(k *knowledge.Seat) { known = k.CallsIn(thread, mail) })
+	for _, c := range known {
+		epoch, unreturned := s.unreturned(c)
+		if !unreturned {
+			continue
+		}
+
+		row, found, err := m.Shell.Row(ctx, s.handle, c.ID())
+		if err == nil && found {
+			if e, is := row.Event.(events.CallReturned); is && !e.Ended.IsZero() {
+				s.learn(row)
+				continue
 			}
 		}
-	})
-	epoch = last.Row.Epoch
-	if _, begun := last.Row.Event.(events.CallBegun); !begun { // an erasure has written the row, and the epoch is lost
-		epoch = tenure.Epoch - 1
+		calls = append(calls, turn.FormerCall{OutsideCall: c.OutsideCall, Epoch: epoch})
 	}
-	if last.Outcome != events.CallUnknown || last.Wait == 0 || epoch >= tenure.Epoch {
-		return events.OutsideCall{}, 0, false
+
+	return calls
+}
+
+// unreturned reports whether c is a call of an earlier tenure that may still be under way, and returns its epoch.
+func (s *seat) unreturned(c knowledge.Called) (epoch uint64, is bool) {
+	if c.Outcome != events.CallUnknown || c.Wait == 0 {
+		return 0, false
 	}
-	row, found, err := m.Shell.Row(ctx, s.handle, last.ID())
-	if e, is := row.Event.(events.CallReturned); err == nil && found && is && !e.Ended.IsZero() {
-		s.learn(row)
-		return events.OutsideCall{}, 0, false
+	if c.Node != "" && c.Node != s.fence.Tenure.Owner.NodeID() { // it has no effect here
+		return 0, false
 	}
-	return last.OutsideCall, epoch, true
+
+	own := s.fence.Tenure.Epoch
+	epoch = c.Row.Epoch
+	if _, begun := c.Row.Event.(events.CallBegun); !begun { // an erasure has written the row, and the epoch is lost
+		epoch = own - 1
+	}
+	over := time.Since(s.opened) >= c.Wait.Duration() || time.Since(c.Row.At) >= c.Wait.Duration()+clockSlack
+
+	return epoch, epoch < own && !over
 }

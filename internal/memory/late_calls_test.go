@@ -22,8 +22,7 @@ func (d *desk) begins(wait events.Millis) (*turn.Turn, events.CallReturned) {
 }
 
 func (d *desk) awaitsCall() bool {
-	_, _, unknown := d.Unreturned(d.t.Context(), d.tenure, "", []string{"e-order"})
-	return unknown
+	return len(d.Unreturned(d.t.Context(), d.tenure, "", []string{"e-order"})) > 0
 }
 
 func TestSuccessorLearnsOfALateResult(t *testing.T) {
@@ -54,7 +53,7 @@ func TestOtherMailWaitsOnlyInTheCallsThread(t *testing.T) {
 		deskOf(t, f, "a").up().begins(45_000)
 		b := deskOf(t, f, "b").up()
 		for thread, want := range map[string]bool{"ines": true, "otto": false, "": false} {
-			if _, _, waits := b.Unreturned(t.Context(), b.tenure, thread, []string{"e-thanks"}); waits != want {
+			if waits := len(b.Unreturned(t.Context(), b.tenure, thread, []string{"e-thanks"})) > 0; waits != want {
 				t.Errorf("mail in the thread %q waits: %v", thread, waits)
 			}
 		}
@@ -87,21 +86,21 @@ func TestLateResultBringsNothingErasedBack(t *testing.T) {
 	})
 }
 
-func TestACallWithoutAWaitHidesNoEarlierOneOfItsThread(t *testing.T) {
+// An agent may make several calls at once.
+func TestACallThatHasReturnedHidesNoEarlierOneOfItsThread(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a := deskOf(t, f, "a").up()
-		turn, first := a.begins(45_000)
-		second := first.OutsideCall
+		turn, second := a.begins(45_000)
 		second.Number++
-		second.Wait = 0
-		if _, err := a.Calling(t.Context(), turn, second, false); err != nil {
+		if _, err := a.Calling(t.Context(), turn, second.OutsideCall, false); err != nil {
 			t.Fatal(err)
 		}
+		a.Returned(t.Context(), a.tenure, turn, second)
 
 		b := deskOf(t, f, "b").up()
-		if _, _, waits := b.Unreturned(t.Context(), b.tenure, "ines", []string{"e-thanks"}); !waits {
-			t.Error("the conversation does not wait")
+		if calls := b.Unreturned(t.Context(), b.tenure, "ines", []string{"e-thanks"}); len(calls) != 1 || calls[0].Number != 1 {
+			t.Errorf("unreturned are %+v", calls)
 		}
 	})
 }

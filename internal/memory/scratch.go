@@ -124,8 +124,8 @@ func (c *Scratch) Returned(ctx context.Context, _ commands.Tenure, t *turn.Turn,
 }
 
 // Unreturned implements turn.Memory. A rehearsal has no earlier tenure.
-func (*Scratch) Unreturned(context.Context, commands.Tenure, string, []string) (events.OutsideCall, uint64, bool) {
-	return events.OutsideCall{}, 0, false
+func (*Scratch) Unreturned(context.Context, commands.Tenure, string, []string) []turn.FormerCall {
+	return nil
 }
 
 func (c *Scratch) count(change func() ([]events.TotalCounted, error)) error {

@@ -100,14 +100,14 @@ func TestMailWaitsForACallThatACrashHasLeftOpen(t *testing.T) {
 		d.api("POST /seats/support/mail?conversation=m", `{"text":"next"}`, "202", "Idempotency-Key", "next")
 		d.node.twin.Kill()
 		d.start("b")
-		d.Advance(time.Second)
+		d.Advance(3 * time.Second) // the former holder may still record the result
 
 		d.graphql(mailWaitQuery("m"), `"for":"call","until":"20.*"It waits because an outside call.*"detail":"shop__refund"`)
 		d.graphql(mailWaitQuery("next"), `"for":"call","until":"20.*"It waits behind an earlier mail`)
 		d.graphql(`{explainTurn(handle: "support", eventId: "m") {turns {attempts {node calls {tool outcome}}}}}`,
 			`"node":"a","calls":\[{"tool":"shop__refund","outcome":"unknown"}\]`)
 		d.graphql(`{explainTurn(handle: "support", eventId: "next") {gaps}}`, `"explainTurn":null`)
-	}, "concurrency: 20", "concurrency: 20\n    lease_ttl: 6s")
+	})
 }
 
 func TestOnlyItsSenderIsToldOfMailFarBackInTheInbox(t *testing.T) {

@@ -59,8 +59,8 @@ func (r *recorder) Returned(ctx context.Context, _ commands.Tenure, t *turn.Turn
 	r.Called(ctx, t, c)
 }
 
-func (*recorder) Unreturned(context.Context, commands.Tenure, string, []string) (events.OutsideCall, uint64, bool) {
-	return events.OutsideCall{}, 0, false
+func (*recorder) Unreturned(context.Context, commands.Tenure, string, []string) []turn.FormerCall {
+	return nil
 }
 
 // TestW1MailOfABatch: a role has turns run again that broke after they sent mail. The next attempt may be about

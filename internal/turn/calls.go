@@ -45,12 +45,14 @@ type fencedCalls struct {
 	outliving *outliving // nil: calls end with the tenure
 	jobs      JobAttempt // nil: nothing is attested
 	log       *slog.Logger
+	mayNotAct bool // a former holder's call may be under way
 	// unlessTaken, if not nil, guards the record of a call's beginning.
 	unlessTaken func(ctx context.Context, begin func() error) error
 
 	outside atomic.Int64 // calls that were recorded
 	kept    atomic.Int64 // bytes of their values
 	denied  atomic.Bool  // it has asked again for a repeat that a person denied
+	awaited atomic.Bool  // it has asked for a call that acts, although it may not
 
 	mu   sync.Mutex
 	past []tool.Past // guarded by mu
@@ -93,6 +95,9 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	if verdict.Then == company.Deny || (verdict.Then != "" && !suspends) {
 		return c.deny(ctx, t, name, args, verdict)
 	}
+	if suspends && c.mayNotAct && acts(t, true) {
+		return nil, c.awaitFormer()
+	}
 	if !found || !recorded(t, verdict) || c.memory == nil || suspends {
 		evidence := found && !suspends && (verdict.Approved || recorded(t, verdict))
 		if evidence && c.archived(ctx) {
@@ -117,6 +122,8 @@ func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, args json
 	case m.Denied != nil:
 		c.denied.Store(true)
 		return nil, errcode.New(errcode.Denied, "%s refused: it may repeat an earlier call, and was denied: %s", t.Name, cmp.Or(m.Denied.Why, "no reason was given"))
+	case c.mayNotAct && m.Again == nil && acts(t, false):
+		return nil, c.awaitFormer()
 	case len(m.Open) > 0: // the turn has no jobs, or a call beside this one has just taken the record
 		return nil, errcode.New(errcode.OnRecord, "%s refused: it may repeat an earlier call of this work", t.Name)
 	case m.Again != nil:

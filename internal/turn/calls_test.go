@@ -53,8 +53,8 @@ func (d *diary) Returned(ctx context.Context, _ commands.Tenure, t *turn.Turn, c
 	d.Called(ctx, t, c)
 }
 
-func (*diary) Unreturned(context.Context, commands.Tenure, string, []string) (events.OutsideCall, uint64, bool) {
-	return events.OutsideCall{}, 0, false
+func (*diary) Unreturned(context.Context, commands.Tenure, string, []string) []turn.FormerCall {
+	return nil
 }
 
 func (d *diary) tools(context.Context, string) []tool.Tool {

@@ -55,6 +55,8 @@ func (w *Worker) perform(ctx context.Context, a *attempt, o outcome, s step) dis
 		return w.record(ctx, m, e, held)
 	case stepSuspend:
 		return w.record(ctx, m, commands.Settlement{Nak: seqs, Free: true, Interrupted: true}, held)
+	case stepAwait:
+		a.noteAwaitedCall(0)
 	case stepAbandon:
 		return w.abandon(ctx, a, cmp.Or(a.wait.Reason, a.wait.Why))
 	case stepLeave:

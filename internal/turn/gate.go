@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/seat-tenure/tenure/aggregates/lane"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/sagas"
 )
@@ -17,12 +16,12 @@ import (
 type gate struct {
 	mu       sync.Mutex
 	holds    sagas.Holds
-	busy     int                      // how many have entered
-	change   chan struct{}            // closed and replaced at every change
-	flights  []*flight                // the turns under way, from their first step, the oldest first
-	paused   paused                   // the newest pause that was told here
-	awaiting map[lane.Key]awaitedCall // by conversation
-	stalled  map[uint64]stall         // by the position of the mail
+	busy     int                 // how many have entered
+	change   chan struct{}       // closed and replaced at every change
+	flights  []*flight           // the turns under way, from their first step, the oldest first
+	paused   paused              // the newest pause that was told here
+	awaiting map[uint64]mailWait // by the position of the mail
+	stalled  map[uint64]stall    // the same
 
 	opened time.Time  // when the tenure came up
 	late   *lateCalls // the node's

@@ -59,6 +59,8 @@ type DueJob interface {
 	ID() string
 	// Trigger returns the mail that the agent resumes with, without its data. ok is false if a launch is due.
 	Trigger() (mail events.Mail, ok bool)
+	// Calls reports whether the resume is to make an approved call.
+	Calls() bool
 	// Claim ties the job to this message, so that copies are dropped while it waits.
 	Claim(ctx context.Context) error
 	// Resume returns the jobs' side of an attempt that resumes the job.

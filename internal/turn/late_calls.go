@@ -15,7 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 )
 
-// This file lets the outside calls of a seat with lease_ttl outlive their tenure (docs/design/turns.md).
+// This file lets outside calls outlive their tenure (docs/design/turns.md).
 
 // lateCalls owns the goroutines of a node that make such calls, or record their results. A turn has at most two for each
 // call, and each ends within the call's Wait once the tenure is over.
@@ -60,7 +60,7 @@ type outliving struct {
 
 // outliving returns nil unless the attempt's calls are to outlive the tenure.
 func (w *Worker) outliving(a *attempt, t *Turn) *outliving {
-	if w.Memory == nil || t.Rehearsed || leaseTTL(a.box.m.Tenure, a.agent) == 0 {
+	if w.Memory == nil || t.Rehearsed {
 		return nil
 	}
 	return &outliving{worker: w, late: a.box.gate.late, tenure: a.box.m.Tenure, turn: *t}

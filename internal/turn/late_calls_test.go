@@ -105,11 +105,11 @@ func (s *stuckCall) Returned(ctx context.Context, _ commands.Tenure, _ *turn.Tur
 	}
 }
 
-func (s *stuckCall) Unreturned(context.Context, commands.Tenure, string, []string) (c events.OutsideCall, epoch uint64, ok bool) {
+func (s *stuckCall) Unreturned(context.Context, commands.Tenure, string, []string) []turn.FormerCall {
 	if s.looks != nil {
 		s.looks()
 	}
-	return c, 0, false
+	return nil
 }
 
 func (s *stuckCall) HasMail(string, string) bool { return s.erased.Load() }

@@ -39,7 +39,9 @@ func (a *attempt) logEnding(o outcome) {
 	case EndFenced:
 		a.log.Warn(logTurnFenced, keyErr, why)
 	case EndWaiting:
-		a.log.Warn(logTurnWaits, keyErr, why, "until", a.wait.Until, "do", "`tenure seat show "+seat+"` says what it waits for")
+		if !a.awaited { // that has a line of its own
+			a.log.Warn(logTurnWaits, keyErr, why, "until", a.wait.Until, "do", "`tenure seat show "+seat+"` says what it waits for")
+		}
 	case EndFailed:
 		switch {
 		case a.tooLong():

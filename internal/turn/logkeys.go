@@ -14,6 +14,7 @@ const (
 	logMadeWay             = "turn_made_way"
 	logTurnWaits           = "turn_waits"
 	logAwaitsCall          = "turn_waits_for_call"
+	logAwaitsCrashes       = "turn_waits_after_crashes"
 	logJobUnrecorded       = "job_not_recorded"
 	logResumePanicked      = "sandbox_resume_panicked"
 	logTurnBroke           = "turn_broke_after_acting"

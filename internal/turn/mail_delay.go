@@ -42,8 +42,10 @@ func (g *gate) delayOf(key lane.Key, seq uint64) preview.Delay {
 	defer g.mu.Unlock()
 
 	now := time.Now()
-	if call := g.awaiting[key].call; call.Until.After(now) {
-		return call
+	for first, w := range g.awaiting {
+		if w.lane == key && (seq == 0 || seq == first) && w.Until.After(now) {
+			return w.Delay
+		}
 	}
 	if until := g.stalled[seq].until; until.After(now) {
 		return preview.Delay{For: preview.ForProvider, Until: until}

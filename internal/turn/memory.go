@@ -27,11 +27,10 @@ type Memory interface {
 	Calling(ctx context.Context, t *Turn, c events.OutsideCall, here bool) (events.OutsideCall, error)
 	// Called records what became of the call. Of events.CallUnknown there is nothing to record.
 	Called(ctx context.Context, t *Turn, c events.CallReturned)
-	// Returned is Called for a seat with lease_ttl. It goes on after the tenure, until the result is stored or ctx ends.
+	// Returned is Called for a call that has a Wait. It goes on after the tenure, until the result is stored or ctx ends.
 	Returned(ctx context.Context, tenure commands.Tenure, t *Turn, c events.CallReturned)
-	// Unreturned returns the last call in this thread or for this mail, and the epoch that made it, if that was an earlier
-	// tenure, the call has a Wait, and the log does not say what became of it.
-	Unreturned(ctx context.Context, tenure commands.Tenure, thread string, mail []string) (c events.OutsideCall, epoch uint64, ok bool)
+	// Unreturned returns the former calls in this thread or for this mail.
+	Unreturned(ctx context.Context, tenure commands.Tenure, thread string, mail []string) []FormerCall
 }
 
 // rememberFor bounds how long a turn that is over waits for its episode: the election of a leader

@@ -41,6 +41,7 @@ func (j decidedJob) Resume(*turn.Turn) turn.JobAttempt { return j.attempt }
 
 func (j decidedJob) ID() string                   { return j.mail.ID }
 func (j decidedJob) Trigger() (events.Mail, bool) { return j.mail, true }
+func (decidedJob) Calls() bool                    { return false }
 func (decidedJob) Claim(context.Context) error    { return nil }
 
 // disjoint fails the test if mail of a batch also counts as only seen on the way.
@@ -228,8 +229,26 @@ func (callInA) Record(context.Context, commands.Tenure, turn.Turn, events.TurnCo
 }
 func (callInA) Returned(context.Context, commands.Tenure, *turn.Turn, events.CallReturned) {}
 
-func (callInA) Unreturned(_ context.Context, _ commands.Tenure, thread string, _ []string) (events.OutsideCall, uint64, bool) {
-	return events.OutsideCall{Wait: events.MillisOf(10 * time.Second)}, 1, thread == events.TurnToken("a")
+func (callInA) Unreturned(_ context.Context, _ commands.Tenure, thread string, _ []string) []turn.FormerCall {
+	if thread != events.TurnToken("a") {
+		return nil
+	}
+	return []turn.FormerCall{{OutsideCall: events.OutsideCall{Wait: events.MillisOf(10 * time.Second)}, Epoch: 1}}
+}
+
+// acting has agents that act without calls, and so wait for a former holder's call before they begin.
+type acting struct{ turn.Agents }
+
+func (a acting) Agent(handle string) (turn.Agent, error) {
+	agent, err := a.Agents.Agent(handle)
+	if err != nil {
+		return agent, err
+	}
+
+	agent.Acts = true
+	agent.Again = true
+
+	return agent, nil
 }
 
 // More mail than one batch takes has waited for a call. The wait ends during another conversation's turn, and new mail arrives.
@@ -246,15 +265,20 @@ func TestNewMailOvertakesNoneThatHasWaitedForACall(t *testing.T) {
 		if !slices.Equal(got, slices.Concat([]string{"b1"}, want, []string{"a40"})) {
 			w.t.Errorf("it ran %v", got)
 		}
-	}, func(w *turn.Worker) { w.Memory = callInA{} })
+	}, func(w *turn.Worker) {
+		w.Memory = callInA{}
+		w.Agents = acting{w.Agents}
+	})
 }
 
 // callOfA1 is callInA for a call that was made for the mail a1, which does not wait for it.
 type callOfA1 struct{ callInA }
 
-func (c callOfA1) Unreturned(ctx context.Context, t commands.Tenure, thread string, mail []string) (events.OutsideCall, uint64, bool) {
-	call, epoch, found := c.callInA.Unreturned(ctx, t, thread, mail)
-	return call, epoch, found && !slices.Contains(mail, "a1")
+func (c callOfA1) Unreturned(ctx context.Context, t commands.Tenure, thread string, mail []string) []turn.FormerCall {
+	if slices.Contains(mail, "a1") {
+		return nil
+	}
+	return c.callInA.Unreturned(ctx, t, thread, mail)
 }
 
 func TestMailThatFailedDuringItsCallKeepsItsPlace(t *testing.T) {
@@ -271,5 +295,8 @@ func TestMailThatFailedDuringItsCallKeepsItsPlace(t *testing.T) {
 		if got := strings.Join(w.began(), " "); got != "a1 b1+b2 a1+a2+a3 b1+b2" {
 			w.t.Errorf("it ran %s", got)
 		}
-	}, func(w *turn.Worker) { w.Memory = callOfA1{} })
+	}, func(w *turn.Worker) {
+		w.Memory = callOfA1{}
+		w.Agents = acting{w.Agents}
+	})
 }

@@ -22,6 +22,7 @@ type result struct {
 	Preempted bool
 	Fenced    bool
 	Moved     bool // it was ended for a planned move
+	Awaited   bool // it was ended at a call that has to wait for a former holder's
 	Continues bool // after a fence it goes on at its step, which repeats no outside effect
 	Waits     bool // it returned a WaitError
 	Exhausted bool // and has done so as often as that allows
@@ -37,6 +38,7 @@ const (
 	stepRefund    step = "refund"    // end the attempt without counting it
 	stepInterrupt step = "interrupt" // the same, and run the same batch again when the wait is over
 	stepSuspend   step = "suspend"   // the same, without a wait
+	stepAwait     step = "await"     // keep the mail from its next attempt while a former holder's call may be under way
 	stepAbandon   step = "abandon"   // park the mail, or make the job stuck
 	stepLeave     step = "leave"     // leave the mail to a successor (F5)
 	stepCommit    step = "commit"    // store the job or the continuation, and the end of the job that was resumed
@@ -79,6 +81,8 @@ func outcomeOf(r result) outcome {
 		return outcome{Ending: EndPanicked, Recorded: events.OutcomeFailed, Skip: events.SkipPanicked, Steps: giveUp}
 	case r.Moved:
 		return outcome{Ending: EndMadeWay, Steps: []step{stepSuspend}}
+	case r.Awaited:
+		return outcome{Ending: EndWaiting, Steps: []step{stepAwait, stepSuspend}}
 	case r.Unsafe && (!r.Fenced || !r.Continues):
 		return outcome{Ending: EndBroke, Recorded: events.OutcomeFailed, Skip: events.SkipBrokeOutside, Steps: giveUp}
 	case r.Preempted:

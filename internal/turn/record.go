@@ -145,6 +145,9 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 		return
 	}
 	end := events.TurnStep{Took: events.MillisOf(time.Since(t.Began)), Outcome: string(o.Ending), Output: a.final, Usage: t.Usage, Final: r.Restart}
+	if len(a.underWay) > 0 && o.Recorded == "" { // the next attempt may act, so it must not go on from what this one has read
+		end.Final = true
+	}
 	if a.next != "" {
 		end.Outcome = "suspended"
 	}
@@ -194,6 +197,10 @@ func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage
 	if holdsMove {
 		defer func() { a.flight.endCall(a.over.Load()) }() // after the step, which the next holder goes on from
 	}
+	if errors.Is(err, errAwaitsCall) { // no step: a later attempt makes the call
+		return nil, err
+	}
+
 	s := runner.CallStep(began, id, name, verdict.Args, value, err)
 	s.Local, s.Final = t.Here, a.over.Load() || errors.Is(err, runner.ErrFenced) || ctx.Err() != nil
 	s.Replayed = replayed

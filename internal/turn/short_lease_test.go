@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
@@ -35,7 +33,8 @@ const (
 )
 
 // till is a fleet whose seat dev has a model. For the mail "order" it calls shop__pay, and then answers with what it knows
-// of the call. It never finishes its answer to "riddle", and answers other mail at once.
+// of the call. It never finishes its answer to "riddle". For "more" it reads shop__paid, and pays unless that shows a payment. It answers
+// other mail at once.
 type till struct {
 	*seattest.Fleet
 	t     *testing.T
@@ -45,9 +44,12 @@ type till struct {
 
 	concurrency int
 
-	mu    sync.Mutex // guards what follows
-	stall bool       // the model does not finish its answer after the call
-	calls []string   // what became of each
+	mu     sync.Mutex // guards what follows
+	stall  bool       // the model does not finish its answer after the call
+	insist bool       // the model repeats a call whose outcome is unknown
+	told   string     // what it was last told of such a call
+	calls  []string   // what became of each
+	landed bool       // shop__paid shows a payment
 }
 
 // atTill runs a test with each scheduler. It begins when the call is under way.
@@ -82,6 +84,15 @@ func atTillIn(t *testing.T, conversation, keys string, test func(*testing.T, *ti
 
 const withKey = ", lease_ttl: 6s"
 
+// atEachTill is atTill with and without lease_ttl.
+func atEachTill(t *testing.T, test func(*testing.T, *till)) {
+	t.Helper()
+	t.Parallel()
+	for name, keys := range map[string]string{"short lease": withKey, "usual lease": ""} {
+		t.Run(name, func(t *testing.T) { atTill(t, keys, test) })
+	}
+}
+
 // apply gives the role these keys.
 func (s *till) apply(keys string) {
 	role := fmt.Sprintf("runner: {model: {prompt: Sell.}}, concurrency: %d%s", s.concurrency, keys)
@@ -92,8 +103,10 @@ func (s *till) apply(keys string) {
 
 func (s *till) boot(id string) *nodetest.Node {
 	pay := tool.Tool{Name: "shop__pay", Args: map[string]any{"type": "object"}, Outside: true, Hints: json.RawMessage(`{}`), Timeout: payTimeout}
+	paid := tool.Tool{Name: "shop__paid", Args: pay.Args, Hints: json.RawMessage(`{"readOnlyHint":true}`), Timeout: payTimeout}
 	n := nodetest.Start(s.t.Context(), s.Fleet, id, func(_ *nodetest.Node, g *node.Given) {
-		g.Tools = []tool.Tool{tool.OfServer(pay, s.pay)}
+		g.WitnessDigest = events.WitnessDigest("the secret of " + id)
+		g.Tools = []tool.Tool{tool.OfServer(pay, s.pay), tool.OfServer(paid, s.showPaid)}
 		g.Runner = func(company.Role) runner.Runner {
 			return modelrunner.Model{Chat: s.model.Chat("m"), Task: "Sell.", Timeout: time.Hour}
 		}
@@ -122,15 +135,19 @@ func (s *till) answer(r modeltest.Request) modeltest.Answer {
 	switch last := r.Last(); {
 	case last.Role == llm.Tool && s.stall:
 		return modeltest.Answer{Text: "One moment, please.", Fault: modeltest.Stalled}
-	case last.Role == llm.Tool:
+	case last.Role == llm.Tool && last.Content != "false":
 		return modeltest.Answer{Text: "step " + last.Content}
+	case last.Role == llm.Tool:
 	case json.NewDecoder(strings.NewReader(last.Content)).Decode(&turn) != nil:
 		return modeltest.Answer{Text: "Hello."}
 	case turn.Events[0].ID == "riddle":
 		return modeltest.Answer{Text: "Let me think.", Fault: modeltest.Stalled}
+	case turn.Events[0].ID == "more":
+		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__paid"}}}
 	case turn.Events[0].ID != "order":
 		return modeltest.Answer{Text: "Hello."}
-	case len(turn.Before) > 0:
+	case len(turn.Before) > 0 && (!s.insist || turn.Before[0].Outcome != events.CallUnknown):
+		s.told = turn.Before[0].Why
 		return modeltest.Answer{Text: fmt.Sprintf("row %s %s", turn.Before[0].Outcome, string(turn.Before[0].Value))}
 	}
 	return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__pay"}}}
@@ -152,6 +169,19 @@ func (s *till) pay(ctx context.Context, _ json.RawMessage) (json.RawMessage, err
 	defer s.mu.Unlock()
 	s.calls[i] = how
 	return json.RawMessage(`4711`), err
+}
+
+func (s *till) showPaid(context.Context, json.RawMessage) (json.RawMessage, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return json.Marshal(s.landed)
+}
+
+// set changes what mu guards.
+func (s *till) set(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
 }
 
 func (s *till) made() string {
@@ -196,42 +226,8 @@ func (s *till) want(reply string, attempts int, calls string) time.Duration {
 	return took
 }
 
-// waits checks that only the order's conversation waits on a node.
-func (s *till) waits(n *nodetest.Node) {
-	s.t.Helper()
-	s.Until(func() bool { return n.Log.Count("turn_waits_for_call") > 0 })
-	sayIn(s.t, s.Fleet, "ines", "thanks")
-	sayIn(s.t, s.Fleet, "otto", "hello")
-	s.Advance(2 * time.Second)
-	if s.done("order") || s.done("thanks") || !s.done("hello") || n.Log.Count("turn_waits_for_call") != 1 {
-		s.t.Errorf("done: order %v, thanks %v, hello %v\n%s", s.done("order"), s.done("thanks"), s.done("hello"), n.Log)
-	}
-	asker, _ := n.Up().Operator().(interface {
-		SeatLoads(context.Context, string, []string) (map[string]*model.Load, error)
-	})
-	loads, err := asker.SeatLoads(s.t.Context(), n.ID, []string{"dev"})
-	if told, _ := json.Marshal(loads); err != nil || !strings.Contains(string(told), "outside call") {
-		s.t.Errorf("the load is %s, %v", told, err)
-	}
-}
-
-// wantInOrder checks that the conversation's later mail came after the order.
-func (s *till) wantInOrder() {
-	s.t.Helper()
-	s.Until(func() bool { return s.done("thanks") })
-	var ids []string
-	for _, r := range s.History(events.StreamWork) {
-		if c, is := r.Event.(events.TurnCompleted); is {
-			ids = append(ids, c.EventIDs...)
-		}
-	}
-	if !slices.Equal(ids, []string{"hello", "order", "thanks"}) {
-		s.t.Errorf("completed %q", ids)
-	}
-}
-
 func TestLostLeaseContinuesAtItsStep(t *testing.T) {
-	atTill(t, withKey, func(_ *testing.T, s *till) {
+	atEachTill(t, func(_ *testing.T, s *till) {
 		s.think()
 		s.lapse()
 		s.first.Conn.Faults.CutOff(false)
@@ -240,79 +236,11 @@ func TestLostLeaseContinuesAtItsStep(t *testing.T) {
 }
 
 func TestCrashSpendsAnAttempt(t *testing.T) {
-	atTill(t, withKey, func(_ *testing.T, s *till) {
+	atEachTill(t, func(_ *testing.T, s *till) {
 		s.think()
 		s.first.Kill()
 		s.boot("b")
 		s.want("step 4711", 2, "returned")
-	})
-}
-
-func TestCallReturnsAfterItsLease(t *testing.T) {
-	atTill(t, withKey, func(t *testing.T, s *till) {
-		s.lapse()
-		s.first.Conn.Faults.CutOff(false)
-		s.waits(s.first)
-		close(s.paid)
-		if took := s.want("row made 4711", 1, "returned"); took > 5*time.Second {
-			t.Errorf("went on %v after the call", took)
-		}
-		s.wantInOrder()
-	})
-}
-
-// The call returns while the log does not answer, and another node takes the seat.
-func TestFormerHolderRecordsItsResult(t *testing.T) {
-	atTill(t, withKey, func(t *testing.T, s *till) {
-		s.first.Conn.Faults.CutOff(true)
-		s.stalls(true)
-		close(s.paid)
-		s.waits(s.boot("b"))
-		s.stalls(false)
-		s.first.Conn.Faults.CutOff(false)
-		if took := s.Until(func() bool { return s.done("order") }); took > 10*time.Second || s.made() != "returned" {
-			t.Errorf("went on after %v, with the calls %q", took, s.made())
-		}
-		if c, _ := completed(t, s.Fleet, "order"); !strings.Contains(string(c.Reply), "4711") {
-			t.Errorf("replied %s", c.Reply)
-		}
-		s.wantInOrder()
-	})
-}
-
-func TestCopyOfAMailWaitsForItsCallToo(t *testing.T) {
-	atTill(t, withKey, func(t *testing.T, s *till) {
-		s.first.Kill()
-		b := s.boot("b")
-		s.Until(func() bool { return b.Log.Count("turn_waits_for_call") > 0 })
-		sayIn(t, s.Fleet, "elsewhere", "order")
-		s.Advance(2 * time.Second)
-		if s.done("order") {
-			t.Error("the copy was answered while the call may be under way")
-		}
-	})
-}
-
-func TestWaitForAnUnknownCallEnds(t *testing.T) {
-	atTill(t, withKey, func(t *testing.T, s *till) {
-		b, c := s.boot("b"), s.boot("c")
-		s.first.Kill()
-		s.Until(func() bool { return len(b.Held())+len(c.Held()) == 1 })
-		claimed := time.Now()
-		if len(c.Held()) == 1 {
-			b = c
-		}
-		s.waits(b)
-		s.Advance(20 * time.Second)
-		if err := b.Stop(); err != nil { // by the log clock, the wait does not begin anew
-			t.Fatal(err)
-		}
-		s.Advance(payTimeout - 30*time.Second)
-		s.want("row unknown ", 2, "cut")
-		if waited := time.Since(claimed); waited < payTimeout-time.Second || waited > payTimeout+10*time.Second {
-			t.Errorf("went on %v after the claim", waited)
-		}
-		s.wantInOrder()
 	})
 }
 
@@ -372,62 +300,34 @@ func TestMoveCutsNoCallShort(t *testing.T) {
 	})
 }
 
-func TestSeatWithoutTheKeyKeepsItsRules(t *testing.T) {
-	atTill(t, "", func(t *testing.T, s *till) {
-		s.lapse()
-		if s.made() != "cut" {
-			t.Errorf("the calls are %q", s.made())
+func TestFencedModelTurnThatHasActedContinues(t *testing.T) {
+	atEachTill(t, func(t *testing.T, s *till) {
+		s.think()
+		if _, err := s.Op.Fence(t.Context(), events.SeatLease("dev"), 1, "stuck", "ops"); err != nil {
+			t.Fatal(err)
 		}
-		s.first.Conn.Faults.CutOff(false)
-		s.Until(func() bool { return s.done("order") })
-		if s.first.Log.Count("turn_waits_for_call") > 0 {
-			t.Error("the conversation has waited")
-		}
-		if c, _ := completed(t, s.Fleet, "order"); c.Attempts != 2 { // its failure could not be written
-			t.Errorf("the turn ended in attempt %d", c.Attempts)
-		}
+		s.want("step 4711", 1, "returned")
 	})
-}
-
-func TestFencedTurnThatHasActedContinuesOnlyWithTheKey(t *testing.T) {
-	for keys, want := range map[string]events.TurnOutcome{withKey: events.OutcomeDone, "": events.OutcomeFailed} {
-		t.Run(string(want), func(t *testing.T) {
-			atTill(t, keys, func(t *testing.T, s *till) {
-				s.think()
-				if _, err := s.Op.Fence(t.Context(), events.SeatLease("dev"), 1, "stuck", "ops"); err != nil {
-					t.Fatal(err)
-				}
-				s.Until(func() bool { return s.done("order") })
-				if c, _ := completed(t, s.Fleet, "order"); c.Outcome != want || c.Attempts != 1 || s.made() != "returned" {
-					t.Errorf("%s in attempt %d, with the calls %q", c.Outcome, c.Attempts, s.made())
-				}
-			})
-		})
-	}
 }
 
 // The streams elect their leaders one by one, so the cursor can take writes while the ledger does not.
 func TestReplyThatTheLedgerMissedIsGivenByTheNextTenure(t *testing.T) {
-	for keys, replies := range map[string]bool{withKey: true, "": false} {
-		t.Run(fmt.Sprint(replies), func(t *testing.T) {
-			atTill(t, keys, func(t *testing.T, s *till) {
-				s.first.Conn.Faults.Refuse(events.StreamWork, ">", 1000, events.ErrUnavailable)
-				s.boot("b")
-				close(s.paid)
-				s.Advance(time.Second)
-				if _, err := s.Op.Fence(t.Context(), events.SeatLease("dev"), 1, "stuck", "ops"); err != nil {
-					t.Fatal(err)
-				}
-				s.Until(func() bool { return s.first.Log.Count("completion_unwritten") > 0 })
-				s.Advance(time.Second)
-				s.first.Kill()
-				s.Advance(3 * deskTTL)
-				if s.done("order") != replies || s.made() != "returned" {
-					t.Errorf("done: %v, with the calls %q", s.done("order"), s.made())
-				}
-			})
-		})
-	}
+	atEachTill(t, func(t *testing.T, s *till) {
+		s.first.Conn.Faults.Refuse(events.StreamWork, ">", 1000, events.ErrUnavailable)
+		s.boot("b")
+		close(s.paid)
+		s.Advance(time.Second)
+		if _, err := s.Op.Fence(t.Context(), events.SeatLease("dev"), 1, "stuck", "ops"); err != nil {
+			t.Fatal(err)
+		}
+		s.Until(func() bool { return s.first.Log.Count("completion_unwritten") > 0 })
+		s.Advance(time.Second)
+		s.first.Kill()
+		s.Advance(3 * deskTTL)
+		if !s.done("order") || s.made() != "returned" {
+			t.Errorf("done: %v, with the calls %q", s.done("order"), s.made())
+		}
+	})
 }
 
 const trip = 40 * time.Millisecond

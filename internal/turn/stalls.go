@@ -47,7 +47,7 @@ func (g *gate) endStall(seq uint64) {
 }
 
 // Stalled returns the mail whose conversation has waited for that long, or is expected to, while its seat is not Delayed. It
-// waits for a former holder's call, or for its provider. The mail of each seat is in order, and has no data.
+// waits because of an earlier tenure, or for its provider. The mail of each seat is in order, and has no data.
 func (x *Inboxes) Stalled(long time.Duration) (mail []events.Mail) {
 	x.mu.Lock()
 	all := slices.Collect(maps.Values(x.inbox))

@@ -35,6 +35,7 @@ func TestOnlyTheConversationThatWaitsForItsProviderIsStalled(t *testing.T) {
 func TestAVisitorHearsOfTheWaitForAnUnknownCall(t *testing.T) {
 	const visitor = "web:dev:visitor:kim"
 	atTillIn(t, visitor, withKey+", web: {origins: [https://shop.example]}, memory: {scope: sender}, budget: {turns: {day: 50}}", func(t *testing.T, s *till) {
+		s.insists()
 		s.boot("b")
 		s.first.Kill()
 		s.Advance(time.Minute)

@@ -60,7 +60,8 @@ type attempt struct {
 	due       DueJob    // that it resumes; nil for none
 	cuts      int       // how often the mail was cut short before
 	agent     Agent
-	continued bool // it takes up a turn that was cut off, on a seat with lease_ttl
+	continued bool       // it takes up a turn that was cut off
+	underWay  []underWay // if there are any, it must not act
 	turn      *Turn
 	jobs      JobAttempt // nil without Worker.Jobs
 	log       *slog.Logger
@@ -78,6 +79,7 @@ type attempt struct {
 	next      string          // see events.TurnCompleted
 	suspended bool
 	moved     bool // it was ended for a move
+	awaited   bool // it was ended at a call that would act; see underWay
 
 	// Set by finish.
 	c        events.TurnCompleted
@@ -95,6 +97,7 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 		return w.finishErased(ctx, a)
 	}
 	w.blankErased(a.turn)
+	a.tellUnderWay()
 	if w.Jobs != nil {
 		begin := w.Jobs.Begin
 		if a.due != nil {
@@ -129,7 +132,7 @@ func (a *attempt) result(cause error) result {
 		Stopped: errors.Is(a.err, runner.ErrStoppedByPerson), Panicked: panics, Unsafe: acted && !a.agent.Again,
 		Declined: a.declined(), TooLong: a.tooLong(), Reached: a.reached || len(a.turn.Before) > 0,
 		Preempted: errors.Is(cause, errMadeWay), Fenced: errors.Is(a.err, runner.ErrFenced) || cause != nil,
-		Continues: a.continues(), Moved: a.moved && cause == nil,
+		Continues: a.continues(), Moved: a.moved && cause == nil, Awaited: a.awaited && cause == nil,
 		Waits: a.wait != nil, Exhausted: a.wait != nil && a.wait.Limit > 0 && a.cuts+1 >= a.wait.Limit,
 	}
 }
@@ -264,6 +267,7 @@ func (w *Worker) callsOf(a *attempt, t *Turn, before []tool.Past) (*fencedCalls,
 		jobs: a.jobs, log: a.log, health: w.Hooks.Health,
 		fence: func() error { return w.fence(t) }, unlessTaken: w.unlessTaken(t), tools: tools, turn: t,
 		earlier: tool.NewEarlier(caller, before, t.Wording), memory: w.Memory, called: w.called, outliving: w.outliving(a, t),
+		mayNotAct: len(a.underWay) > 0,
 	}, err
 }
 
@@ -300,6 +304,10 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply runner.Reply, er
 	if errors.Is(err, runner.ErrAsked) {
 		err = nil
 	}
+	if a.awaited = fenced.awaited.Load() && a.next == ""; a.awaited { // whatever the agent has made of that, its work is not done
+		return runner.Reply{}, cmp.Or(err, errAwaitsCall)
+	}
+
 	return reply, err
 }
 

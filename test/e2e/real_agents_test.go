@@ -47,7 +47,7 @@ func TestRealAgentsSurviveTheirNode(t *testing.T) {
 			// Whatever else they want to reach is not there.
 			document := fileOf(t, "company.yaml", `company: {name: Acme}
 servers:
-  shop: {command: `+string(command)+`}
+  shop: {command: `+string(command)+`, timeout: 20s}
 roles:
   - handle: clerk
     servers: [shop]

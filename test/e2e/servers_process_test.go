@@ -62,7 +62,7 @@ func shopFleet(t *testing.T, at, script string, ids ...string) map[string]*runni
 		}
 		return string(text)
 	}
-	document := fileOf(t, "company.yaml", "company: {name: Acme}\nservers:\n  shop: {command: "+quoted(os.Args[0], "test-shop", at)+"}\nroles:\n  - {handle: clerk, servers: [shop], runner: {exec: "+
+	document := fileOf(t, "company.yaml", "company: {name: Acme}\nservers:\n  shop: {command: "+quoted(os.Args[0], "test-shop", at)+", timeout: 15s}\nroles:\n  - {handle: clerk, servers: [shop], runner: {exec: "+
 		quoted("sh", "-c", script, "clerk", at)+"}}\n")
 	url, nodes := externalBroker(t), map[string]*running{}
 	for _, id := range ids {
@@ -80,7 +80,7 @@ func holderOf(t *testing.T, nodes map[string]*running) (id string) {
 
 // TestCallsSurviveTheirNode: a node is killed while its seat's agent waits for a server, and another one after the
 // server has answered. Each time the agent runs again on another node and wants to make the same call, which is
-// made once. A person is asked about the first, and the agent hears what the second returned.
+// made once. After the server's timeout a person is asked about the first, and the agent hears what the second returned.
 func TestCallsSurviveTheirNode(t *testing.T) {
 	t.Parallel()
 	at := t.TempDir()

@@ -64,13 +64,9 @@ func (p *process) serverTool() tool.Tool {
 
 		p.checkAttested(d.Seat, serverToolName, order.Mail)
 		p.w.called(d.Seat, order.Mail)
-		cancelled := p.w.judge.Serving(d, takes)
 		err := pass(ctx, takes)
-		if err != nil && !p.dead.Load() {
-			cancelled()
-			if errors.Is(err, runner.ErrFenced) && p.w.judge.Short(d) {
-				p.w.fault("%v, and that outside call was cut short: %v", d, err)
-			}
+		if errors.Is(err, runner.ErrFenced) && !p.dead.Load() && p.w.judge.Short(d) {
+			p.w.fault("%v, and that outside call was cut short: %v", d, err)
 		}
 		p.gate.wait()
 		if err != nil {

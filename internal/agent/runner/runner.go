@@ -48,6 +48,8 @@ type Traits struct {
 	UsesModel bool
 	// Resumes says that a run goes on from the recorded steps of an earlier attempt; see Recording.
 	Resumes bool
+	// OwnTools says that the agent can act outside without a call, as with a shell; see Calls.Acted.
+	OwnTools bool
 	// ResumesForFree says that the turn on a job's result spends nothing, and so need not wait at a cap.
 	ResumesForFree bool
 	// Reports says that the agent can report its version and instructions; see About.

@@ -12,6 +12,9 @@ import (
 // NameAsk names the tool that asks another seat. A call that succeeds ends the turn.
 const NameAsk = "ask"
 
+// NameEscalate names the tool that hands a conversation to a person.
+const NameEscalate = "escalate"
+
 // maxAsked is how many questions may lead to one another: two agents that always have one more question
 // would never end.
 const maxAsked = 50

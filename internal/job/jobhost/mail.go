@@ -137,6 +137,9 @@ func (d *dueJob) Trigger() (events.Mail, bool) {
 	return ResultMail(d.withScope(d.j)), !job.LaunchDue(d.j)
 }
 
+// Calls implements turn.DueJob.
+func (d *dueJob) Calls() bool { return d.j.Approved && !d.j.Spent }
+
 // withScope returns j with the scope in which it resumes. Its work may have begun in a memory that was not divided yet.
 func (d *Deps) withScope(j job.Record) job.Record {
 	if j.Baggage.Scope == "" && d.Worker.Scope != nil {

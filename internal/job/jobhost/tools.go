@@ -20,7 +20,6 @@ import (
 
 const (
 	nameRunSandbox = "run_sandbox"
-	nameEscalate   = "escalate"
 	stopNow        = "Stop now: this turn is over, and a new one brings the result. Your reply is handed to it as resume.state."
 )
 
@@ -86,15 +85,15 @@ func (a *attempt) runSandbox(role company.Role) tool.Tool {
 func (a *attempt) escalate(role company.Role) tool.Tool {
 	const does = "Hands this conversation to a person, and ends this turn. Use it when the customer asks for a person, or you cannot help. " +
 		"The customer is told that a person will answer."
-	t := tool.New(nameEscalate, does, true, func(ctx context.Context, _ tool.Call, args escalateArgs) (any, error) {
+	t := tool.New(tool.NameEscalate, does, true, func(ctx context.Context, _ tool.Call, args escalateArgs) (any, error) {
 		if a.due != nil && a.due.j.Taking != nil { // or the two would go round without the customer
-			return nil, tool.Refuse(nameEscalate, "no person has answered just now: reply to the customer yourself")
+			return nil, tool.Refuse(tool.NameEscalate, "no person has answered just now: reply to the customer yourself")
 		}
 		if a.count(job.Taken) >= job.MaxOpen {
-			return nil, tool.Refuse(nameEscalate, "people have too many conversations already: finish with what you know")
+			return nil, tool.Refuse(tool.NameEscalate, "people have too many conversations already: finish with what you know")
 		}
 		reason := cmp.Or(strings.TrimSpace(args.Reason), "The agent gave no reason.")
-		return a.request(ctx, nameEscalate, "reason", reason, job.Record{Kind: events.JobConversation, To: role.EscalateTo})
+		return a.request(ctx, tool.NameEscalate, "reason", reason, job.Record{Kind: events.JobConversation, To: role.EscalateTo})
 	})
 	return tool.Suspending(t, always, t)
 }

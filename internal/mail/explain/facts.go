@@ -110,7 +110,7 @@ func (t TurnFacts) Whole() bool {
 	}
 	return len(t.Attempts) >= max(1, t.attempted()) && !slices.ContainsFunc(t.Attempts, func(a steps.Attempt) bool {
 		_, over := a.End()
-		return !over || a.Missing() > 0
+		return !over || a.Missing() > 0 || a.Attempt > len(t.Attempts) // a killed node may have stored no step
 	})
 }
 

@@ -88,7 +88,7 @@ func TestWhatMailWaitsFor(t *testing.T) {
 }
 
 func TestEachDelayOfAHolderHasWordsWithoutItsDetail(t *testing.T) {
-	for _, kind := range []string{preview.ForCall, preview.ForProvider, preview.ForCap, preview.ForService, preview.ForFault} {
+	for _, kind := range []string{preview.ForCall, preview.ForRetry, preview.ForProvider, preview.ForCap, preview.ForService, preview.ForFault} {
 		w := outcome.Cause{For: kind, Until: began.Add(time.Millisecond), Detail: "secret"}.Wait(false)
 		if strings.Contains(w.Text, "because .") || strings.Contains(w.Text, "secret") || w.Detail != nil {
 			t.Errorf("%s: got %+v", kind, w)

@@ -13,6 +13,7 @@ type Delay struct {
 // The kinds of delays, beside ForCap. The API shows them as they are, so package outcome has the same values.
 const (
 	ForCall     = "call"
+	ForRetry    = "retry"
 	ForProvider = "provider"
 	ForService  = "service"
 	ForFault    = "fault"

@@ -36,7 +36,7 @@ type ACP struct {
 func (a ACP) Traits() runner.Traits {
 	a.owned = true
 	exec := a.Exec.Traits()
-	return runner.Traits{Name: exec.Name, Longest: exec.Longest, UsesModel: true, Check: exec.Check, Instructions: a.Instructions, WithTask: a.WithTask}
+	return runner.Traits{Name: exec.Name, Longest: exec.Longest, UsesModel: true, OwnTools: true, Check: exec.Check, Instructions: a.Instructions, WithTask: a.WithTask}
 }
 
 // Instructions returns what the record of a turn shows as the agent's task.

@@ -415,5 +415,5 @@ func (c CLI) Check(ctx context.Context) error {
 // Traits implements runner.Runner. The agent does not speak the exec protocol, so it reports nothing about itself.
 func (c CLI) Traits() runner.Traits {
 	exec := c.Exec.Traits()
-	return runner.Traits{Name: exec.Name, Longest: exec.Longest, UsesModel: true, Check: c.Check, Instructions: c.Instructions, WithTask: c.WithTask}
+	return runner.Traits{Name: exec.Name, Longest: exec.Longest, UsesModel: true, OwnTools: true, Check: c.Check, Instructions: c.Instructions, WithTask: c.WithTask}
 }

@@ -1,0 +1,255 @@
+package turn_test
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/node/nodetest"
+)
+
+// insists has the model repeat a call whose outcome is unknown.
+func (s *till) insists() { s.set(func() { s.insist = true }) }
+
+// takeOver kills the first node, and returns the one that has the seat next.
+func (s *till) takeOver() *nodetest.Node {
+	s.first.Kill()
+	b := s.boot("b")
+	s.Until(func() bool { return len(b.Held()) == 1 })
+
+	return b
+}
+
+// waits checks that the order waits on a node, and with it only the later mail of its conversation.
+func (s *till) waits(n *nodetest.Node) {
+	s.t.Helper()
+	s.Until(func() bool { return n.Log.Count("turn_waits_for_call") > 0 })
+	asked := len(s.model.Requests())
+	sayIn(s.t, s.Fleet, "ines", "thanks")
+	sayIn(s.t, s.Fleet, "otto", "hello")
+	s.Advance(2 * time.Second)
+	if s.done("order") || s.done("thanks") || !s.done("hello") || n.Log.Count("turn_waits_for_call") != 1 {
+		s.t.Errorf("done: order %v, thanks %v, hello %v\n%s", s.done("order"), s.done("thanks"), s.done("hello"), n.Log)
+	}
+	if more := len(s.model.Requests()) - asked; more != 1 {
+		s.t.Errorf("the model was asked %d times meanwhile", more)
+	}
+
+	asker, _ := n.Up().Operator().(interface {
+		SeatLoads(context.Context, string, []string) (map[string]*model.Load, error)
+	})
+	loads, err := asker.SeatLoads(s.t.Context(), n.ID, []string{"dev"})
+	if told, _ := json.Marshal(loads); err != nil || !strings.Contains(string(told), "outside call") {
+		s.t.Errorf("the load is %s, %v", told, err)
+	}
+}
+
+// wantInOrder checks that the conversation's later mail came after the order.
+func (s *till) wantInOrder() {
+	s.t.Helper()
+	s.Until(func() bool { return s.done("thanks") })
+	var ids []string
+	for _, r := range s.History(events.StreamWork) {
+		if c, is := r.Event.(events.TurnCompleted); is {
+			ids = append(ids, c.EventIDs...)
+		}
+	}
+	if !slices.Equal(ids, []string{"hello", "order", "thanks"}) {
+		s.t.Errorf("completed %q", ids)
+	}
+}
+
+func TestConversationGoesOnWhileItsCallMayBeUnderWay(t *testing.T) {
+	atEachTill(t, func(t *testing.T, s *till) {
+		s.takeOver()
+		claimed := time.Now()
+		if took := s.want("row unknown ", 2, "cut"); took < time.Second || took > 3*time.Second {
+			t.Errorf("went on %v after the claim", took)
+		}
+
+		_, told, _ := strings.Cut(s.told, "may still be under way until ")
+		told, _, _ = strings.Cut(told, ",")
+		if until, err := time.Parse(time.RFC3339, told); err != nil || until.Sub(claimed.Add(payTimeout)).Abs() > 2*time.Second {
+			t.Errorf("the model was told %q after a claim at %v", s.told, claimed)
+		}
+
+		sayIn(t, s.Fleet, "ines", "thanks")
+		if took := s.Until(func() bool { return s.done("thanks") }); took > time.Second {
+			t.Errorf("later mail took %v", took)
+		}
+	})
+}
+
+// endFirst kills the first node, whose witness then tells another.
+func (s *till) endFirst() {
+	b := s.boot("b")
+	s.Advance(10 * time.Second)
+	s.first.Kill()
+	if err := b.Up().Host().Ended(s.t.Context(), "the secret of a"); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func TestModelRepliesAtOnceIfItsNodeHasEnded(t *testing.T) {
+	t.Run("during a call", func(t *testing.T) {
+		atTill(t, "", func(t *testing.T, s *till) {
+			s.endFirst()
+			if took := s.want("row unknown ", 2, "under way"); took > 100*time.Millisecond {
+				t.Errorf("replied after %v", took)
+			}
+		})
+	})
+	t.Run("during a request", func(t *testing.T) {
+		atTill(t, "", func(t *testing.T, s *till) {
+			s.think()
+			s.endFirst()
+			if took := s.want("step 4711", 2, "returned"); took > 100*time.Millisecond {
+				t.Errorf("replied after %v", took)
+			}
+		})
+	})
+}
+
+// The order is done, and its call's record would be dropped by now. The payment lands after the later turn has looked for it.
+func TestLaterTurnActsOnlyOnWhatItReadsAfterTheWait(t *testing.T) {
+	atTill(t, "", func(t *testing.T, s *till) {
+		b := s.takeOver()
+		s.want("row unknown ", 2, "cut")
+		s.Advance(payTimeout - 20*time.Second)
+		sayIn(t, s.Fleet, "ines", "more")
+		s.Advance(10 * time.Second)
+		if s.done("more") || s.made() != "cut" || b.Log.Count("turn_waits_for_call") != 1 {
+			t.Errorf("done: %v, with the calls %q\n%s", s.done("more"), s.made(), b.Log)
+		}
+
+		s.set(func() { s.landed = true })
+		s.Advance(15 * time.Second)
+		if c, _ := completed(t, s.Fleet, "more"); string(c.Reply) != `{"text":"step true"}` || c.Attempts != 1 || s.made() != "cut" {
+			t.Errorf("replied %s in attempt %d, with the calls %q", c.Reply, c.Attempts, s.made())
+		}
+	})
+}
+
+func TestOtherConversationActsWhileACallMayBeUnderWay(t *testing.T) {
+	atTill(t, "", func(_ *testing.T, s *till) {
+		s.takeOver()
+		sayIn(s.t, s.Fleet, "otto", "more")
+		if took := s.Until(func() bool { return s.made() == "cut, under way" }); took > time.Second {
+			s.t.Errorf("its call began after %v", took)
+		}
+	})
+}
+
+func TestRepeatWaitsForTheResultOfACallThatOutlivesItsLease(t *testing.T) {
+	atTill(t, withKey, func(t *testing.T, s *till) {
+		s.insists()
+		s.lapse()
+		s.first.Conn.Faults.CutOff(false)
+		s.waits(s.first)
+		close(s.paid)
+		if took := s.want("row made 4711", 1, "returned"); took > 5*time.Second {
+			t.Errorf("went on %v after the call", took)
+		}
+		s.wantInOrder()
+	})
+}
+
+// The call returns while the log does not answer, and another node takes the seat.
+func TestFormerHolderRecordsItsResult(t *testing.T) {
+	atEachTill(t, func(t *testing.T, s *till) {
+		s.insists()
+		s.first.Conn.Faults.CutOff(true)
+		s.stalls(true)
+		close(s.paid)
+		s.waits(s.boot("b"))
+		s.stalls(false)
+		s.first.Conn.Faults.CutOff(false)
+		if took := s.Until(func() bool { return s.done("order") }); took > 10*time.Second || s.made() != "returned" {
+			t.Errorf("went on after %v, with the calls %q", took, s.made())
+		}
+		if c, _ := completed(t, s.Fleet, "order"); !strings.Contains(string(c.Reply), "4711") {
+			t.Errorf("replied %s", c.Reply)
+		}
+		s.wantInOrder()
+	})
+}
+
+func TestCopyOfAMailWaitsForItsCallToo(t *testing.T) {
+	atTill(t, "", func(t *testing.T, s *till) {
+		s.insists()
+		b := s.takeOver()
+		s.Until(func() bool { return b.Log.Count("turn_waits_for_call") > 0 })
+		sayIn(t, s.Fleet, "elsewhere", "order")
+		s.Advance(2 * time.Second)
+		if s.done("order") {
+			t.Error("the copy has asked for the call while that may be under way")
+		}
+	})
+}
+
+func TestPersonIsAskedAboutARepeatOnlyAfterTheWait(t *testing.T) {
+	atEachTill(t, func(t *testing.T, s *till) {
+		s.insists()
+		b, c := s.boot("b"), s.boot("c")
+		s.first.Kill()
+		s.Until(func() bool { return len(b.Held())+len(c.Held()) == 1 })
+		claimed := time.Now()
+		if len(c.Held()) == 1 {
+			b = c
+		}
+		s.waits(b)
+		s.Advance(20 * time.Second)
+		if err := b.Stop(); err != nil { // by the log clock, the wait does not begin anew
+			t.Fatal(err)
+		}
+
+		s.Advance(payTimeout - 30*time.Second)
+		s.Until(func() bool { return s.done("order") })
+		if waited := time.Since(claimed); waited < payTimeout-time.Second || waited > payTimeout+10*time.Second {
+			t.Errorf("went on %v after the claim", waited)
+		}
+		if c, _ := completed(t, s.Fleet, "order"); !strings.HasSuffix(c.Next, ".finished") || c.Attempts != 2 || s.made() != "cut" {
+			t.Errorf("replied %s in attempt %d, with the calls %q", c.Reply, c.Attempts, s.made())
+		}
+		s.wantInOrder()
+	})
+}
+
+// A job's resume and the inbox's mail are in different mailboxes.
+func TestMailActsOnlyAfterTheCallOfAJobInItsConversation(t *testing.T) {
+	atTill(t, ", approve: [shop__pay]", func(t *testing.T, s *till) {
+		order, _ := completed(t, s.Fleet, "order")
+		s.takeOver()
+		if took := s.Until(func() bool { return s.done(order.Next) }); took > 3*time.Second {
+			t.Errorf("the job went on %v after the claim", took)
+		}
+		if asked := s.model.Requests(); !strings.Contains(asked[len(asked)-1].Last().Content, "may still be under way until") {
+			t.Errorf("the model was told %s", asked[len(asked)-1].Last().Content)
+		}
+
+		sayIn(t, s.Fleet, "ines", "more")
+		s.Advance(payTimeout - 10*time.Second)
+		if s.done("more") {
+			t.Error("an approval was asked for while the call may be under way")
+		}
+		s.Until(func() bool { return s.done("more") })
+	})
+}
+
+func TestMailWithoutAConversationWaitsForNoOtherCall(t *testing.T) {
+	atTillIn(t, "", "", func(t *testing.T, s *till) {
+		s.insists()
+		b := s.takeOver()
+		s.Until(func() bool { return b.Log.Count("turn_waits_for_call") > 0 })
+		sayIn(t, s.Fleet, "", "more")
+		s.Advance(2 * time.Second)
+		if s.made() != "cut, under way" {
+			t.Errorf("the calls are %q", s.made())
+		}
+	})
+}
