@@ -16,11 +16,26 @@ func TestALaunchIsLostOnlyIfItsHostIsSilentAndAbsent(t *testing.T) {
 		silent := time.Duration(rapid.IntRange(0, 200).Draw(t, "silent")) * time.Second
 		absent := time.Duration(rapid.IntRange(0, 200).Draw(t, "absent")) * time.Second
 
-		left := job.UntilLost(silent, absent, ttl)
-		if (left == 0) != (silent >= 2*ttl && absent >= 2*ttl) || job.UntilLost(silent+left, absent+left, ttl) != 0 {
+		left := job.UntilLost(job.Away{Silent: silent, Absent: absent}, ttl)
+		if (left == 0) != (silent >= 2*ttl && absent >= 2*ttl) || job.UntilLost(job.Away{Silent: silent + left, Absent: absent + left}, ttl) != 0 {
 			t.Fatalf("%v are left", left)
 		}
 	})
+}
+
+func TestAHostThatHasEndedHasTimeForARestart(t *testing.T) {
+	const s = time.Second
+	for away, want := range map[job.Away]time.Duration{
+		{Silent: 20 * s, Ended: true}:                                  10 * s,
+		{Silent: 20 * s, Ended: true, EndedFor: 4 * s}:                 6 * s,
+		{Silent: 20 * s, Ended: true, EndedFor: 10 * s}:                0,
+		{Silent: 0, Ended: true, EndedFor: 30 * s}:                     10 * s, // it is back, and the view is behind
+		{Silent: 88 * s, Absent: 88 * s, Ended: true, EndedFor: 1 * s}: 2 * s,
+	} {
+		if got := job.UntilLost(away, 45*s); got != want {
+			t.Errorf("%+v: got %v, want %v", away, got, want)
+		}
+	}
 }
 
 func TestWhichLaunchesAreRetriedQuickly(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/aggregates/job"
@@ -34,11 +35,12 @@ func (n *Node) wireJobs(
 	inForce := func() (company.Company, uint64) { return n.roster.InForce() }
 	launches := coding.Deps{
 		Store: n.Store, Shell: n.shell, Sandboxes: sandboxes, Company: n.company, InForce: inForce, Log: n.Log, Repositories: repositories,
-		Fleet:     slots,
-		Hosts:     hosts,
-		Steps:     steps,
-		Blobs:     n.blobs(),
-		MayLaunch: func(ctx context.Context, handle string) error { return n.inboxes.MayLaunch(ctx, handle) },
+		Fleet:        slots,
+		Hosts:        hosts,
+		NodeEndedFor: func(id string) (time.Duration, bool) { return n.host.NodeEndedFor(id) }, // the host is made later
+		Steps:        steps,
+		Blobs:        n.blobs(),
+		MayLaunch:    func(ctx context.Context, handle string) error { return n.inboxes.MayLaunch(ctx, handle) },
 		Launched: func(ctx context.Context, t commands.Tenure, j job.Record) {
 			meter.Launched(ctx, t.Lease.ID, launch(j), j.Baggage.Party)
 		},

@@ -97,6 +97,8 @@ func (w *continuers) judgePatience(before, j job.Record) {
 		w.launches.saw("quick loss")
 		w.sawIf(before.Push.Due, "quick loss of a bundle")
 		w.sawIf(j.Epoch != recorded.epoch, "quick loss after a change of holder")
+	case patience == 2*w.f.TTL && w.endedFor(r.Node) >= job.RestartGrace:
+		w.launches.saw("loss after the end of a node")
 	case absent < patience && !seemedMissing && !branchMoved:
 		w.fault("launch %d of %s is lost, although %s was away for only %v", before.Sandbox.Launch, j.ID(), r.Node, absent)
 	}

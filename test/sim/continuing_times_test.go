@@ -141,6 +141,50 @@ func (w lossStory) expectQuickRetry(node string, verb sim.Verb) {
 	}
 }
 
+// endNode is takeAway for a kill of which the node's witness tells.
+func (w lossStory) endNode(node string, d time.Duration) (id string) {
+	p := w.nodes[node]
+	id = w.takeAway(node, sim.Crash, d)
+	for _, other := range w.nodes {
+		if other.running() {
+			go other.Up().Host().Ended(w.ctx, secretOf(p.Node))
+		}
+	}
+
+	return id
+}
+
+func TestARunContinuesSoonAfterItsNodeHasEnded(t *testing.T) {
+	for _, role := range []string{"host", "holder", "waiter"} {
+		for _, bundles := range []bool{false, true} {
+			t.Run(fmt.Sprint(role, ", bundles=", bundles), func(t *testing.T) {
+				playLoss(t, withCheckpoint, bundles, func(w lossStory) {
+					began := time.Now()
+					id := w.endNode(w.nodeOf(role), never)
+					w.pass(20 * time.Second)
+
+					r := w.runOf(id, 2)
+					if r == nil || len(r.Checkpoint) == 0 {
+						w.t.Errorf("the retry is %+v, and the job says %q", r, w.job(id).Why)
+						return
+					}
+					w.t.Logf("it continues after %v", r.began.Sub(began))
+				})
+			})
+		}
+	}
+}
+
+func TestARunOutlastsTheRestartOfItsEndedNode(t *testing.T) {
+	for _, role := range []string{"host", "holder"} {
+		playLoss(t, withCheckpoint, false, func(w lossStory) {
+			w.endNode(w.nodeOf(role), job.RestartGrace-3*time.Second)
+			w.pass(2 * time.Minute)
+			w.expectNoLoss()
+		})
+	}
+}
+
 func TestALostLaunchIsStoppedWhenItsHostReturns(t *testing.T) {
 	playLoss(t, withCheckpoint, false, func(w lossStory) {
 		id := w.takeAway(w.nodeOf("waiter"), sim.Stop, 3*time.Minute)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -72,6 +73,7 @@ func newContinuers(t *testing.T, fleet *placers, keys string) *continuers {
 
 		g.SandboxMachine = savingMachine{m, w}
 		g.Store = impatientStore{g.Store}
+		g.WitnessDigest = events.WitnessDigest(secretOf(p.Node))
 		g.Company.Text = []byte(strings.Replace(publishingCompany, "timeout: 90s, lost_after: 45s", keys, 1))
 		g.Prune = w.f.TTL / 3 // which takes the last renewal of a node that is away
 	}
@@ -219,4 +221,22 @@ func (w *continuers) longestAbsence(node string, since time.Time) (longest time.
 	}
 
 	return max(longest, time.Since(last))
+}
+
+// endedFor returns how long ago a node was proven to have ended, or 0 if it has restarted since.
+func (w *continuers) endedFor(node string) time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	for _, msg := range slices.Backward(w.history[events.StreamFleet]) {
+		r, _ := events.Decode(w.f.Subjects, msg) // what cannot be read proves no end
+		if e, is := r.Event.(events.NodeEnded); is && e.Node == node {
+			return time.Since(msg.At)
+		}
+		if e, is := r.Event.(events.LeaseClaimed); is && e.Lease == events.NodeLease(node) {
+			break
+		}
+	}
+
+	return 0
 }

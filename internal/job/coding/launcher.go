@@ -46,8 +46,10 @@ type Deps struct {
 	Repositories Repositories
 	// Hosts is nil if running launches are not followed. Steps and Blobs keep what is read there.
 	Hosts Hosts
-	Steps StepDeps
-	Blobs *blob.Store
+	// NodeEndedFor, if not nil, is the method of seat.Host.
+	NodeEndedFor func(node string) (age time.Duration, ended bool)
+	Steps        StepDeps
+	Blobs        *blob.Store
 
 	// Launched, if not nil, is called before a launch starts.
 	Launched func(ctx context.Context, t commands.Tenure, j job.Record)

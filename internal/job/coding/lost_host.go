@@ -17,6 +17,7 @@ type hostWatch struct {
 	ref      sandbox.Ref
 	answered time.Time      // zero if the host has never answered this watch, so that only its absence counts
 	status   sandbox.Status // the latest answer
+	away     job.Away       // at the latest look
 }
 
 // look asks the host once, and returns how much longer it may stay away. The launch is lost once that is 0.
@@ -24,16 +25,21 @@ func (w *hostWatch) look(ctx context.Context) time.Duration {
 	brief, cancel := context.WithTimeout(ctx, lastPollTimeout)
 	defer cancel()
 
-	var absent time.Duration
+	w.away = job.Away{}
 	status, err := w.Sandboxes.Poll(brief, w.ref, 0) // without a TTL, so that it does not admit the model proxy
 	if err == nil {
 		w.answered = time.Now()
 		w.status = status
-	} else if w.Hosts != nil {
-		absent = w.Hosts.Absence(ctx, w.ref)
 	}
+	if err != nil && w.Hosts != nil {
+		w.away.Absent = w.Hosts.Absence(ctx, w.ref)
+	}
+	if err != nil && w.NodeEndedFor != nil {
+		w.away.EndedFor, w.away.Ended = w.NodeEndedFor(w.ref.Node)
+	}
+	w.away.Silent = time.Since(w.answered)
 
-	return job.UntilLost(time.Since(w.answered), absent, w.Store.LeaseTTL())
+	return job.UntilLost(w.away, w.Store.LeaseTTL())
 }
 
 // watchHost ends the running launch of j as lost once its host has been away for too long, unless ctx ends first.
@@ -43,14 +49,14 @@ func (l *Launcher) watchHost(ctx context.Context, j job.Record) {
 	}
 
 	w := &hostWatch{Launcher: l, ref: Ref(j, j.Sandbox)}
-	heartbeat := l.Store.LeaseTTL() / 3
+	every := min(l.Store.LeaseTTL()/3, job.RestartGrace)
 	for pause := minBackoff; retry.Sleep(ctx, pause); {
 		left := w.look(ctx)
 		if left == 0 && w.lose(ctx, j) == nil {
 			return
 		}
 
-		pause = min(max(left, minBackoff), heartbeat)
+		pause = min(max(left, minBackoff), every)
 	}
 }
 
@@ -62,6 +68,9 @@ func (w *hostWatch) lose(ctx context.Context, j job.Record) error {
 	}
 
 	why := fmt.Sprintf("its node %s has neither answered nor renewed its presence for two lease TTLs", j.Sandbox.Node)
+	if w.away.Ended {
+		why = fmt.Sprintf("its node %s has ended, and has not come back in time", j.Sandbox.Node)
+	}
 
 	return w.finish(ctx, j, job.Exit{Outcome: events.JobLost, Why: why, Log: w.status.Stderr})
 }
@@ -89,7 +98,7 @@ func (p *publisher) awaitHost(ctx context.Context) (lost bool) {
 	w := &hostWatch{Launcher: p.Launcher, ref: Ref(p.j, p.j.Sandbox)}
 	for p.owedBy(p.seat.Get(p.j.Key)) {
 		left := w.look(ctx)
-		missedHeartbeat := left < p.Store.LeaseTTL()*3/2
+		missedHeartbeat := w.away.Ended || left < p.Store.LeaseTTL()*3/2
 		if left == 0 || !missedHeartbeat || !retry.Sleep(ctx, min(left, followEvery)) {
 			return left == 0
 		}
