@@ -3,17 +3,18 @@ package broker_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	natsserver "github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 func TestAWaitingWriteGoesToANewLeaderAtOnce(t *testing.T) {
@@ -75,25 +76,84 @@ func TestARefusedUnconditionalWriteIsRepeated(t *testing.T) {
 }
 
 func TestAReadIsRepeatedWhileThereIsNoLeader(t *testing.T) {
-	for name, c := range map[string]struct{ code, refusals, asked int }{
-		"answered":        {10008, 0, 1},
-		"an election":     {10008, 5, 6},
-		"no majority":     {10008, 100, 21},
-		"no such message": {10037, 100, 1},
+	for name, c := range map[string]struct {
+		code, refusals, asked int
+		first                 time.Duration // until the first answer
+		patient               bool
+	}{
+		"answered":        {code: 10008, asked: 1},
+		"an election":     {code: 10008, refusals: 5, asked: 6},
+		"a late refusal":  {code: 10008, refusals: 5, asked: 6, first: time.Second},
+		"no majority":     {code: 10008, refusals: 100, asked: 21},
+		"patient work":    {code: 10008, refusals: 100, asked: 30, patient: true},
+		"no such message": {code: 10037, refusals: 100, asked: 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
+			ctx := t.Context()
+			if c.patient {
+				ctx = retry.Patient(ctx)
+			}
+
 			asked := 0
-			_, err := broker.PastElection(t.Context(), func() (*nats.Msg, error) {
-				if asked++; asked > c.refusals {
-					return &nats.Msg{Data: []byte(`{"message":{"subject":"error"}}`)}, nil
+			err := broker.AwaitingLeader(ctx, 3*time.Second, func() error {
+				if asked++; asked == 1 {
+					pass(c.first)
 				}
-				return &nats.Msg{Data: fmt.Appendf(nil, `{"error":{"err_code":%d}}`, c.code)}, nil
+				if asked > c.refusals {
+					return nil
+				}
+				return broker.ReadError(c.code)
 			})
-			if err != nil || asked != c.asked {
+			if (err == nil) != (asked > c.refusals) || asked != c.asked {
 				t.Errorf("%s: asked %d times with %v, want %d", name, asked, err, c.asked)
 			}
 		})
 	}
+}
+
+// The first request goes to a leader that is lost. A short list is asked for again even if no leader announces itself.
+func TestAListOfSubjectsIsAskedForAgain(t *testing.T) {
+	t.Parallel()
+	for filter, announced := range map[string]bool{"crewlet.agent._log": false, "crewlet.agent.*.inbox": true} {
+		nc := plainServer(t)
+		list, elect := broker.ListOver(nc)
+
+		asked := 0
+		_, err := nc.Subscribe("$JS.API.STREAM.INFO.*", func(m *nats.Msg) {
+			switch asked++; {
+			case asked > 1:
+				_ = m.Respond([]byte("{}")) // the list fails without it
+			case announced:
+				elect()
+			}
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if _, err := list(t.Context(), filter); err != nil {
+			t.Errorf("%s: %v", filter, err)
+		}
+	}
+}
+
+// plainServer connects to a new server without JetStream.
+func plainServer(t *testing.T) *nats.Conn {
+	t.Helper()
+	s, err := natsserver.NewServer(&natsserver.Options{DontListen: true, NoSigs: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Start()
+	t.Cleanup(s.Shutdown)
+
+	nc, err := nats.Connect("", nats.InProcessServer(s))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(nc.Close)
+
+	return nc
 }
 
 // The old leader may have stored mail that it did not get to announce.

@@ -154,7 +154,21 @@ func (w *WithElections) Elect(ctx context.Context, st events.Stream) {
 	w.leaders.elected(w.Subjects().StreamName(st), ctx.Done())
 }
 
-var PastElection = pastElection
+var (
+	AwaitingLeader = awaitingLeader
+	ReadError      = func(code int) error { return readError(&apiError{ErrCode: code}) }
+)
+
+// ListOver lists subjects of MAIL over a connection to a plain server, as if that were a cluster. elect announces a new leader.
+func ListOver(nc *nats.Conn) (list func(context.Context, string) (map[string]uint64, error), elect func()) {
+	j := &JetStream{conn: &Conn{nc: nc}, clustered: true, timeout: time.Minute}
+	s := &jsStream{settings: allSettings("crewlet")[1], js: j}
+
+	return s.Subjects, func() { j.conn.elections.end(s.name) }
+}
+
+// Lose notes that a marker has shown a stream to be set back below a position.
+func Lose(s Store, st events.Stream, from uint64) { s.floors().streams.of(st).lostFrom.Store(from) }
 
 // Forbidden reports whether a connection would take its last error for a missing permission.
 func Forbidden(nc *nats.Conn) bool { return (&Conn{nc: nc}).forbidden() }

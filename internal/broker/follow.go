@@ -104,12 +104,13 @@ func (s *jsStream) Follow(ctx context.Context, from uint64, filters []string, fn
 
 // follower is one Follow on its way.
 type follower struct {
-	s       *jsStream
-	next    uint64 // position to read from
-	filters []string
-	fn      func([]events.Message, bool) error
-	created time.Time // of the stream, once known
-	last    uint64    // of the stream, as its leader had it when the present consumer was made
+	s        *jsStream
+	next     uint64 // position to read from
+	filters  []string
+	fn       func([]events.Message, bool) error
+	created  time.Time // of the stream, once known
+	lostFrom uint64    // that of the stream's position, when same last passed
+	last     uint64    // of the stream, as its leader had it when the present consumer was made
 
 	// Up to this position the present consumer reads without the filters, see
 	// catchUp; 0: it has them.
@@ -190,14 +191,17 @@ func (f *follower) same(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	known := f.s.js.floors().streams.of(f.s.stream)
+	lost := !f.created.IsZero() && known.lostSince(f.lostFrom, f.next-1) // another reader's marker may have filled the gap
 	want, have := identityOf(f.created), identityOf(info.CreatedAt)
 	switch {
 	case !f.created.IsZero() && !f.created.Equal(info.CreatedAt):
 		return &IdentityError{Stream: f.s.stream, Reason: Recreated, Want: want, Have: have}
-	case f.next > info.Last+1:
+	case f.next > info.Last+1 || lost:
 		return &IdentityError{Stream: f.s.stream, Reason: Shorter, Want: want, Have: have}
 	}
 	f.created, f.last = info.CreatedAt, info.Last
+	f.lostFrom = known.lostFrom.Load()
 	return nil
 }
 

@@ -27,6 +27,7 @@ func (m *highest) raise(to uint64) {
 type position struct {
 	known    highest       // the stream has had this position
 	lacks    atomic.Uint64 // a marker has shown that it was set back below this one, so a reader that asks again needs no other
+	lostFrom atomic.Uint64 // the newest marker that was stored at a known position: what was there and after it is lost
 	outdated atomic.Uint64 // counts the calls of Outdate
 	renewed  highest       // that count when the newest acknowledged marker was sent
 	marking  coalesce.Group[uint64]
@@ -49,12 +50,24 @@ func (p *positions) of(st events.Stream) *position {
 	return found.(*position)
 }
 
-// Outdate makes later answers about the end of these streams include all that is stored by now. In a cluster, the first
-// such answer about each stream costs a marker.
+// Outdate makes later answers of Facts.End, and "not found" where subjects are written once, include all that these streams
+// have stored by now. In a cluster, the first such answer about each stream costs a marker.
 func Outdate(store Store, streams ...events.Stream) {
 	for _, st := range streams {
 		store.floors().streams.of(st).outdated.Add(1)
 	}
+}
+
+// End is Stream.Info for one who must know of all that was stored before Outdate. Unlike Info, it may need room for a marker.
+func (f Facts) End(ctx context.Context) (StreamInfo, error) {
+	stream := f.store.Stream(f.name)
+	if s, replicated := stream.(sureStream); replicated {
+		if err := s.renew(ctx); err != nil {
+			return StreamInfo{}, err
+		}
+	}
+
+	return stream.Info(ctx)
 }
 
 // Inherit is Outdate for the streams in which earlier holders of a seat have recorded their work, and to which a takeover
@@ -73,9 +86,33 @@ func (l *Log) Inherit(claimed uint64) {
 
 // InfoAt is Stream.Info for a reader that has got to a position. If the answer ends before that, the stream was set back.
 func InfoAt(ctx context.Context, stream Stream, position uint64) (StreamInfo, error) {
-	info, err := stream.Info(ctx)
 	s, replicated := stream.(sureStream)
-	if err != nil || info.Last >= position || !replicated || s.lacks.Load() == position {
+	if !replicated {
+		return stream.Info(ctx)
+	}
+
+	before := s.lostFrom.Load()
+	info, err := s.infoAt(ctx, position)
+	if err != nil {
+		return StreamInfo{}, err
+	}
+	if s.lostSince(before, position) { // the marker that showed it may have filled the gap
+		info.Last = min(info.Last, position-1)
+	}
+
+	return info, nil
+}
+
+// lostSince reports whether a position was found to be lost since lostFrom was before. An older finding says nothing,
+// because the reader may have read what has that position now.
+func (p *position) lostSince(before, position uint64) bool {
+	from := p.lostFrom.Load()
+	return from != before && from <= position
+}
+
+func (s sureStream) infoAt(ctx context.Context, position uint64) (StreamInfo, error) {
+	info, err := s.Info(ctx)
+	if err != nil || info.Last >= position || s.lacks.Load() == position {
 		return info, err
 	}
 
@@ -142,6 +179,7 @@ func (s sureStream) mark(ctx context.Context) (uint64, error) {
 	}
 
 	if id.MarkerSeq <= known { // the stream was set back, which is for those to judge who know its markers
+		s.lostFrom.Store(id.MarkerSeq)
 		s.known.Store(id.MarkerSeq)
 	}
 	s.renewed.raise(outdated)

@@ -227,6 +227,63 @@ func TestAMarkerShowsThatAStreamWasSetBack(t *testing.T) {
 	})
 }
 
+func TestAMarkerDoesNotHideTheSetbackThatItShows(t *testing.T) {
+	clustered(t, func(t *testing.T, a, _ node) {
+		read := put(t, a, events.StreamWork, grammar.Work("ada", "e1"))
+		a.Restore(events.StreamWork, read-1)
+
+		work := a.Stream(events.StreamWork)
+		if info, err := broker.InfoAt(t.Context(), work, read); err != nil || info.Last >= read {
+			t.Errorf("for a reader at %d, the stream ends at %d, with %v", read, info.Last, err)
+		}
+		if info, err := broker.InfoAt(t.Context(), work, read); err != nil || info.Last != read {
+			t.Errorf("for one that has read the marker at %d, the stream ends at %d, with %v", read, info.Last, err)
+		}
+	})
+}
+
+func TestAFollowerLearnsOfASetbackThatAnotherFound(t *testing.T) {
+	t.Parallel()
+	store := natstest.R3(t).Store(0)
+	read := put(t, store, events.StreamWork, store.Subjects().Work("ada", "e1"))
+	ctx, cancel := context.WithTimeout(t.Context(), enough)
+	defer cancel()
+
+	lose := sync.OnceValue(func() error {
+		broker.Lose(store, events.StreamWork, read)
+		return broker.Break(store)
+	})
+	err := store.Stream(events.StreamWork).Follow(ctx, read, nil, func(batch []events.Message, _ bool) error {
+		if len(batch) == 0 {
+			return nil
+		}
+		return lose()
+	})
+	if wrong, is := errors.AsType[*broker.IdentityError](err); !is || wrong.Reason != broker.Shorter {
+		t.Errorf("got %v, want a shorter stream", err)
+	}
+}
+
+func TestOnlyTheEndOfAnInheritedStreamNeedsRoom(t *testing.T) {
+	besideDeposed(t, events.StreamUsage, func(t *testing.T, a, b node, depose func()) {
+		depose()
+		charged := put(t, b, events.StreamUsage, "crewlet.usage.x")
+		a.log.Inherit(7)
+
+		endOf(t, a, events.StreamUsage)
+		if _, err := a.Stream(events.StreamUsage).Subjects(t.Context(), "crewlet.usage.x"); err != nil {
+			t.Error(err)
+		}
+		if got := endOf(t, b, events.StreamUsage); got != charged {
+			t.Errorf("plain reads have written %d markers", got-charged)
+		}
+
+		if info, err := broker.FactsOf(a, events.StreamUsage).End(t.Context()); err != nil || info.Last != charged+1 {
+			t.Errorf("got %d, %v, want a marker after %d", info.Last, err, charged)
+		}
+	})
+}
+
 func TestADeposedLeaderMakesNoMessageGone(t *testing.T) {
 	besideDeposed(t, events.StreamMail, func(t *testing.T, a, _ node, depose func()) {
 		depose()

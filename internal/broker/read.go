@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -198,8 +199,8 @@ func (s *jsStream) SubjectsAt(ctx context.Context, filter string) (counts map[st
 	if err := checkFilter(s.settings, filter); err != nil {
 		return nil, 0, err
 	}
-	send := s.js.conn.nc.RequestWithContext
-	if s.once { // its lists are short, and turns wait for them
+	send := s.js.rereadCostly
+	if s.once || !strings.ContainsAny(filter, "*>") { // the list is short, and turns wait for it
 		send = s.js.reread
 	}
 	counts = map[string]uint64{}

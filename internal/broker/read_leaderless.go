@@ -14,17 +14,30 @@ type leaderlessError struct{ error }
 
 func (e leaderlessError) Unwrap() error { return e.error }
 
-// awaitingLeader calls read. For patient work, it does so again while the stream has no leader, for at most limit.
-// Other work has loops of its own, and learns of the failure at once.
-func awaitingLeader(ctx context.Context, limit time.Duration, read func() error) error {
-	end := time.Now().Add(limit)
-	pauses := retry.Backoff(settlePauseMin, settlePauseMax)
+// A refused read is repeated often for about as long as a quick election takes.
+const (
+	refusedFor   = 500 * time.Millisecond
+	refusedPause = 25 * time.Millisecond
+)
 
-	for {
-		err := read()
-		mayWait := errors.As(err, new(leaderlessError)) && retry.IsPatient(ctx) && time.Now().Before(end)
-		if !mayWait || !retry.Sleep(ctx, pauses.NextBackOff()) {
-			return err
+// awaitingLeader calls read, and does so again while the stream has no leader: for refusedFor after the first refusal,
+// or for limit if the work is patient.
+func awaitingLeader(ctx context.Context, limit time.Duration, read func() error) error {
+	err := read()
+	refused := time.Now()
+
+	for pauses := retry.Backoff(refusedPause, settlePauseMax); errors.As(err, new(leaderlessError)); err = read() {
+		pause := refusedPause
+		if waited := time.Since(refused); waited >= refusedFor {
+			if waited >= limit || !retry.IsPatient(ctx) {
+				break
+			}
+			pause = pauses.NextBackOff()
+		}
+		if !retry.Sleep(ctx, pause) {
+			break
 		}
 	}
+
+	return err
 }

@@ -1,16 +1,12 @@
 package broker
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go"
-
-	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 // rereadAfter is how long a read of a cluster waits for its answer before it is sent again, unless a new leader
@@ -20,49 +16,31 @@ const (
 	rereadBusyAfter = 2500 * time.Millisecond
 )
 
-// A read is refused while its stream or the cluster has no leader. It is repeated for about as long as a quick election takes.
-const (
-	refusedRepeats = 20
-	refusedPause   = 25 * time.Millisecond
-)
-
 // reread is a requester for requests that change nothing and cost the broker little. Their subject ends with
 // the stream's name. It must not be used while the streams are opened, which sets j.clustered.
 func (j *JetStream) reread(ctx context.Context, subject string, body []byte) (*nats.Msg, error) {
-	if !j.clustered {
-		return j.conn.nc.RequestWithContext(ctx, subject, body)
+	if j.conn.hedge.busy() { // the answer is more likely late than lost
+		return j.rereadEvery(ctx, rereadBusyAfter, subject, body)
 	}
 
-	every := rereadAfter
-	if j.conn.hedge.busy() { // the answer is more likely late than lost
-		every = rereadBusyAfter
+	return j.rereadEvery(ctx, rereadAfter, subject, body)
+}
+
+// rereadCostly is reread for requests that may cost the broker much. Only a new leader gets them again.
+func (j *JetStream) rereadCostly(ctx context.Context, subject string, body []byte) (*nats.Msg, error) {
+	return j.rereadEvery(ctx, time.Hour, subject, body) // longer than any request waits
+}
+
+func (j *JetStream) rereadEvery(ctx context.Context, every time.Duration, subject string, body []byte) (*nats.Msg, error) {
+	ask := func(ctx context.Context) (*nats.Msg, error) { return j.conn.nc.RequestWithContext(ctx, subject, body) }
+	if !j.clustered {
+		return ask(ctx)
 	}
 
 	stream := subject[strings.LastIndexByte(subject, '.')+1:]
 	hurry := func(t *time.Timer) func() { return j.conn.elections.hurry(stream, t) }
 
-	return firstAnswer(ctx, every, hurry, j.conn.suspect, func(ctx context.Context) (*nats.Msg, error) {
-		return pastElection(ctx, func() (*nats.Msg, error) { return j.conn.nc.RequestWithContext(ctx, subject, body) })
-	})
-}
-
-// pastElection repeats ask while it is refused for want of a leader, and returns the last answer.
-func pastElection(ctx context.Context, ask func() (*nats.Msg, error)) (*nats.Msg, error) {
-	for repeats := 0; ; repeats++ {
-		m, err := ask()
-		mayPass := err == nil && repeats < refusedRepeats && lacksLeader(m.Data)
-		if !mayPass || !retry.Sleep(ctx, refusedPause) {
-			return m, err
-		}
-	}
-}
-
-func lacksLeader(answer []byte) bool {
-	var failed struct {
-		Error apiError `json:"error"`
-	}
-
-	return bytes.Contains(answer, []byte(`"error"`)) && json.Unmarshal(answer, &failed) == nil && failed.Error.ErrCode == codeNotAvailable
+	return firstAnswer(ctx, every, hurry, j.conn.suspect, ask)
 }
 
 // firstAnswer calls ask, and after each interval without a result calls silent and ask again. hurry may

@@ -82,10 +82,15 @@ func (s sureStream) Get(ctx context.Context, seq uint64) (events.Message, error)
 
 // Last implements Stream. What is written once is asked for to learn whether work is done, and no write after it would
 // notice a wrong answer. So "there is none" counts only from a list of subjects, which comes with its copy's position.
+// What it finds under a wildcard may not be the newest.
 func (s sureStream) Last(ctx context.Context, filter string) (events.Message, error) {
 	m, err := s.read(s.Stream.Last(ctx, filter))
 	if !s.once || !errors.Is(err, events.ErrNotFound) {
 		return m, err
+	}
+
+	if doubt := s.renew(ctx); doubt != nil {
+		return m, doubt
 	}
 
 	switch kept, doubt := s.Subjects(ctx, filter); {
@@ -140,10 +145,6 @@ func (s sureStream) SubjectsAt(ctx context.Context, filter string) (counts map[s
 
 // untilReached repeats a question until the copy that answers ends at or after the position that was known before.
 func (s sureStream) untilReached(ctx context.Context, ask func() (end uint64, _ error)) error {
-	if err := s.renew(ctx); err != nil {
-		return err
-	}
-
 	known := s.known.Load()
 
 	return s.untilCurrent(ctx, markAfter, func(uint64) (bool, error) {

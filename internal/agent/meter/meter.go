@@ -123,7 +123,8 @@ func (m *Meter) Run(ctx context.Context) error {
 func (m *Meter) follow(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	info, err := m.end(retry.Patient(ctx)) // in a new fleet, the stream may still be electing its leader
+	usage := m.store.Stream(events.StreamUsage)
+	info, err := m.end(retry.Patient(ctx), usage.Info) // in a new fleet, the stream may still be electing its leader
 	if err != nil {
 		return err
 	}
@@ -135,7 +136,7 @@ func (m *Meter) follow(ctx context.Context) error {
 		start = m.firstView(ctx, c, info.CreatedAt)
 	}
 	m.update(func(v *view) { *v, m.restart = start, cancel })
-	return m.store.Stream(events.StreamUsage).Follow(ctx, start.position+1, nil, m.apply)
+	return usage.Follow(ctx, start.position+1, nil, m.apply)
 }
 
 func (m *Meter) apply(batch []events.Message, caughtUp bool) (err error) {
@@ -181,8 +182,8 @@ func (m *Meter) update(change func(*view)) {
 }
 
 // end asks the leader for the end of USAGE, and for its time.
-func (m *Meter) end(ctx context.Context) (broker.StreamInfo, error) {
-	info, err := m.store.Stream(events.StreamUsage).Info(ctx)
+func (m *Meter) end(ctx context.Context, ask func(context.Context) (broker.StreamInfo, error)) (broker.StreamInfo, error) {
+	info, err := ask(ctx)
 	if err == nil {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -231,7 +232,7 @@ func (m *Meter) catchUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	info, err := m.end(ctx)
+	info, err := m.end(ctx, broker.FactsOf(m.store, events.StreamUsage).End)
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ type Holder struct {
 	ends sync.Map // a parkedEnd for each handle
 }
 
-// parkedEnd is the position of a seat's newest record in DEAD, or 0 if it has none. Only the holder parks mail, so that
+// parkedEnd is a position in DEAD after which a seat has no record, or 0 if it has none. Only the holder parks mail, so that
 // holds until the epoch changes or this node parks more.
 type parkedEnd struct{ epoch, parks, position uint64 }
 
@@ -60,7 +60,7 @@ func (x *Holder) ParkedOwner(ctx context.Context, handle string, epoch uint64, i
 	return x.Records.ParkedOwner(ctx, handle, id, before)
 }
 
-// end returns the position of a seat's newest record in DEAD. Most mail costs no question to the leader
+// end returns a position in DEAD after which a seat has no record. Most mail costs no question to the leader
 // (docs/design/turns.md).
 func (x *Holder) end(ctx context.Context, handle string, epoch uint64) (uint64, error) {
 	parks := x.Parks() // before the leader is asked, so that a record written meanwhile voids the answer
@@ -69,13 +69,17 @@ func (x *Holder) end(ctx context.Context, handle string, epoch uint64) (uint64, 
 		return end.position, nil
 	}
 
-	last, err := x.Dead.Last(ctx, x.Records.Subjects.Dead(handle, "*"))
+	var dead broker.StreamInfo
+	_, err := x.Dead.Last(ctx, x.Records.Subjects.Dead(handle, "*"))
+	if err == nil { // a deposed leader may have named an older record
+		dead, err = x.Dead.End(ctx)
+	}
 	if err != nil && !errors.Is(err, events.ErrNotFound) {
 		return 0, fmt.Errorf("ask for the seat's parked mail: %w", err)
 	}
-	x.ends.Store(handle, parkedEnd{epoch, parks, last.Seq})
+	x.ends.Store(handle, parkedEnd{epoch, parks, dead.Last})
 
-	return last.Seq, nil
+	return dead.Last, nil
 }
 
 // lastWith returns the position in DEAD, behind read, of the newest mail that lay before a position of MAIL and was

@@ -60,7 +60,7 @@ func (u *Unrecorded) endAfter(ctx context.Context, since time.Time) *ledgerEnd {
 	}
 	defer u.asking.Store(false)
 	asked := time.Now()
-	info, err := u.Store.Stream(events.StreamWork).Info(ctx)
+	info, err := broker.FactsOf(u.Store, events.StreamWork).End(ctx)
 	if err != nil || !asked.After(since) {
 		return nil
 	}

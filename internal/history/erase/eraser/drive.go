@@ -31,7 +31,7 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 	name, _ := hint.(string)
 	s := e.newScan(set, before.Kind, before.Subject, name)
 	for round := range maxRounds {
-		traces, found, err := s.next(ctx)
+		traces, found, err := s.next(ctx, reach(round > 0)) // the first search completes nothing
 		if err == nil {
 			err = s.keepCopies(ctx, id, traces)
 		}
@@ -42,8 +42,10 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 		switch {
 		case err != nil:
 			return err
-		case nothingNew && (round > 0 || (len(found.Counts) == 0 && len(before.Seats) == 0)):
+		case nothingNew && round > 0:
 			return s.complete(ctx, id)
+		case nothingNew && len(found.Counts) == 0 && len(before.Seats) == 0:
+			continue
 		}
 		found.ID = id
 		for place, n := range before.Counts { // an earlier attempt has removed some, and counted the rest

@@ -13,6 +13,7 @@ func (e *Eraser) Load(ctx context.Context) error               { return e.load(c
 func (e *Eraser) CatchUp(ctx context.Context, id string) error { return e.catchUp(ctx, id) }
 
 var (
+	Drive       = (*Eraser).drive
 	Record      = (*Eraser).record
 	State       = (*Eraser).state
 	Reread      = (*Eraser).reread
@@ -33,9 +34,9 @@ func (e *Eraser) Search(ctx context.Context, id string) ([]finder.Trace, error) 
 	}
 
 	s := e.newScan(set, events.EraseSender, "digest", "")
-	traces, _, err := s.next(ctx)
+	traces, _, err := s.next(ctx, known)
 	if err != nil {
-		traces, _, err = s.next(ctx)
+		traces, _, err = s.next(ctx, known)
 	}
 
 	return traces, err

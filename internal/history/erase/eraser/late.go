@@ -96,7 +96,7 @@ func (e *Eraser) findLate(ctx context.Context, id string) (*scan, []finder.Trace
 	s := e.newScan(set, state.Kind, state.Subject, "")
 	s.OnlyLateWrites(e.aftercareOf(id).Completed)
 
-	traces, found, err := s.next(ctx)
+	traces, found, err := s.next(ctx, stored)
 	if err != nil {
 		return s, nil, err
 	}

@@ -37,9 +37,17 @@ func (e *Eraser) newScan(set finder.Set, kind events.ErasureKind, subject, name 
 	return s
 }
 
+// A reach says how far a search must get.
+type reach bool
+
+const (
+	known  reach = false // to the ends that this node knows or is told, which may be a deposed leader's
+	stored reach = true  // past all that is stored by now; in a cluster, that costs a marker in each stream
+)
+
 // next reads what is new in the streams, and returns what was not found before.
-func (s *scan) next(ctx context.Context) ([]finder.Trace, events.ErasureFound, error) {
-	if err := s.search(ctx); err != nil {
+func (s *scan) next(ctx context.Context, to reach) ([]finder.Trace, events.ErasureFound, error) {
+	if err := s.search(ctx, to); err != nil {
 		return nil, events.ErasureFound{}, err
 	}
 
@@ -58,9 +66,9 @@ func (s *scan) next(ctx context.Context) ([]finder.Trace, events.ErasureFound, e
 }
 
 // search reads what is new in the streams. What it finds is left for next to return.
-func (s *scan) search(ctx context.Context) error {
+func (s *scan) search(ctx context.Context, to reach) error {
 	for _, st := range s.Streams() {
-		if err := s.follow(ctx, st); err != nil {
+		if err := s.follow(ctx, st, to); err != nil {
 			return fmt.Errorf("search %s: %w", st, err)
 		}
 	}
@@ -77,11 +85,15 @@ func (s *scan) search(ctx context.Context) error {
 	}
 }
 
-func (s *scan) follow(ctx context.Context, st events.Stream) error {
-	broker.Outdate(s.Store, st) // a deposed leader would name an early end
-
+func (s *scan) follow(ctx context.Context, st events.Stream, to reach) error {
 	stream := s.Store.Stream(st)
-	info, err := stream.Info(ctx)
+	end := stream.Info
+	if to == stored {
+		broker.Outdate(s.Store, st)
+		end = broker.FactsOf(s.Store, st).End
+	}
+
+	info, err := end(ctx)
 	if err != nil || info.Last <= s.read[st] {
 		return err
 	}
@@ -167,7 +179,7 @@ func (e *Eraser) recorded(ctx context.Context, id string, found ...events.Erasur
 // count is a dry run.
 func (e *Eraser) count(ctx context.Context, key finder.Key, r events.ErasureRequested, name string) (erasure.State, error) {
 	s := e.newScan(e.withPerson(finder.NewSet(key, nil), r.Kind, r.Subject), r.Kind, r.Subject, name)
-	traces, found, err := s.next(ctx)
+	traces, found, err := s.next(ctx, known)
 	if err != nil {
 		return erasure.State{}, err
 	}
@@ -190,7 +202,7 @@ func (e *Eraser) Find(ctx context.Context, sender string, inCompany func(handle 
 	}
 	s := e.newScan(finder.NewSet(key, nil), events.EraseSender, key.Digest(events.EraseSender, sender), sender)
 	s.sharing = finder.NewSharing(key, sender, inCompany)
-	traces, _, err := s.next(ctx)
+	traces, _, err := s.next(ctx, known)
 	if err != nil {
 		return finder.Findings{}, err
 	}

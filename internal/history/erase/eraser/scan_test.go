@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/history/erase/eraser"
 	"github.com/seat-tenure/tenure/internal/history/erase/finder"
 )
 
@@ -88,5 +89,32 @@ func TestSearchReadsAgainWhatItFailedToRead(t *testing.T) {
 		if traces, err := e.Search(t.Context(), "era-1"); err != nil || len(traces) != 1 || !flaky.failed {
 			t.Errorf("found %v (%v), want the row; a read failed: %t", traces, err, flaky.failed)
 		}
+	})
+}
+
+func TestOnlyASearchThatCompletesWritesMarkers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, _, e := erasing(t)
+		f.Conn.Cluster()
+		if err := e.Load(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+
+		e.Self = eraser.State(e, "era-1").Driver
+
+		var markers uint64
+		f.Conn.Tell(events.StreamMail, func(events.Message) { markers++ })
+		wantMarkers := func(step string, err error, want uint64) {
+			t.Helper()
+			if err != nil || markers != want {
+				t.Fatalf("after %s there are %d markers, with %v; want %d", step, markers, err, want)
+			}
+		}
+
+		_, err := e.Find(t.Context(), "slack:kim", func(string) bool { return false })
+		wantMarkers("an export", err, 0)
+		wantMarkers("a round's steps", e.Remove(t.Context(), "era-1", nil), 0)
+		wantMarkers("the erasure", eraser.Drive(e, t.Context(), "era-1"), 1)
+		wantMarkers("a late search", e.CatchUp(t.Context(), "era-1"), 2)
 	})
 }

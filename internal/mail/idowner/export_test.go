@@ -1,0 +1,3 @@
+package idowner
+
+var End = (*Holder).end
