@@ -275,7 +275,7 @@ func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 	switch {
 	case cmd.provesDead(s):
 		over.Local = true
-	case cmd.Ended != 0:
+	case cmd.Ended != 0 && s.Status != LeaseFenced: // a restore's fence also keeps out holders that came after the backup
 		over.Ended = cmd.Ended
 	case events.Judge(ttl, cmd.Unseen, cmd.Known) == events.Lapsed:
 		over.Unseen = events.MillisOf(cmd.Unseen)

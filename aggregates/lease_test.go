@@ -68,6 +68,12 @@ func claimLocal(owner events.Incarnation, dir string) aggregates.ClaimLease {
 	return c
 }
 
+func claimEnded(owner events.Incarnation, proof uint64) aggregates.ClaimLease {
+	c := claim(owner)
+	c.Ended = proof
+	return c
+}
+
 func renew(epoch uint64, owner events.Incarnation) aggregates.RenewLease {
 	return aggregates.RenewLease{Lease: dev, Owner: owner, Epoch: epoch}
 }
@@ -158,6 +164,9 @@ func TestClaim(t *testing.T) {
 		"of its own lapsed lease (L3)":          {given(claimed(1, alpha)), claimUnseen(alpha, lapsed), over(claimed(2, alpha), events.Over{Epoch: 1, Owner: alpha, LastSeq: 10, Unseen: 45450}), none},
 		"of a fenced lease that lapsed": {given(claimed(1, alpha), fenced(1, alpha)), claimUnseen(beta, lapsed),
 			over(claimed(2, beta), events.Over{Epoch: 1, Owner: alpha, LastSeq: 20, Unseen: 45450}), none},
+		"of an ended holder": {given(claimed(1, alpha)), claimEnded(beta, 15),
+			over(claimed(2, beta), events.Over{Epoch: 1, Owner: alpha, LastSeq: 10, Ended: 15}), none},
+		"of an ended holder, fenced":    {given(claimed(1, alpha), fenced(1, alpha)), claimEnded(beta, 15), nil, held},
 		"after gaps in the epochs (L2)": {given(claimed(41, alpha), released(41, alpha)), claim(beta), claimed(42, beta), none},
 	})
 }
