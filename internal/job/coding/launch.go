@@ -163,6 +163,8 @@ func (l *Launcher) countLaunch(ctx context.Context, j job.Record) {
 
 // sendStart asks the recorded node or provider, and no other, to start the launch of j.
 func (l *Launcher) sendStart(ctx context.Context, j job.Record, in sandbox.Input) {
+	l.track(j.Key, func(s *launchState) { s.started = j.Sandbox })
+
 	for try, began := 1, time.Now(); ; try++ {
 		err := l.Sandboxes.Start(ctx, Ref(j, j.Sandbox), in)
 		refused, final := errors.AsType[*sandbox.StartError](err)
@@ -229,6 +231,7 @@ func (l *Launcher) Reported(ctx context.Context, r sandbox.Report) error {
 	}
 
 	// The waiter may have polled before the start, or the sandbox may be back.
+	mayYetStart := l.formerMayStart(j) // before the poll, which a start may overtake
 	status, err := l.Sandboxes.Poll(ctx, ref, sandbox.LostAfter(*j.Spec, l.Store.LeaseTTL()))
 	exit := job.Exit{Log: cmp.Or(status.Stderr, r.Stderr)}
 	switch {
@@ -237,8 +240,11 @@ func (l *Launcher) Reported(ctx context.Context, r sandbox.Report) error {
 	case err == nil && status.State == sandbox.Exited:
 		return l.exited(ctx, j, status)
 	case r.Event == sandbox.EventTimeout:
-		exit.Outcome, exit.Why = events.JobTimeout, fmt.Sprintf("the command did not exit within %v", j.Spec.Timeout.Duration())
+		exit.Outcome = events.JobTimeout
+		exit.Why = fmt.Sprintf("the command did not exit within %v", j.Spec.Timeout.Duration())
 	case err == nil && status.State == sandbox.Running:
+		return nil
+	case mayYetStart: // the waiter reports again
 		return nil
 	default:
 		exit.Outcome = events.JobLost
@@ -254,6 +260,14 @@ func (l *Launcher) Reported(ctx context.Context, r sandbox.Report) error {
 	}
 
 	return l.finish(ctx, j, exit)
+}
+
+// formerMayStart reports whether a former holder's start of the launch of j may still be under way at a provider.
+func (l *Launcher) formerMayStart(j job.Record) (may bool) {
+	if !j.Spec.Local() && time.Since(l.began) < sandbox.StartTakes {
+		l.track(j.Key, func(s *launchState) { may = s.started != j.Sandbox })
+	}
+	return may
 }
 
 func (l *Launcher) exited(ctx context.Context, j job.Record, status sandbox.Status) (err error) {

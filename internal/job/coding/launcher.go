@@ -109,6 +109,7 @@ type Launcher struct {
 	seat   Seat
 	tenure commands.Tenure
 	life   context.Context // ends with the tenure
+	began  time.Time
 
 	startPlacer sync.Once
 	placing     chan struct{}                   // wakes the placer
@@ -125,12 +126,13 @@ type Launcher struct {
 type launchState struct {
 	setbacks  setbacks
 	following *following
+	started   events.JobLaunch // the newest that this tenure has started
 }
 
 // NewLauncher returns the Launcher of a tenure. life must end when the tenure does.
 func NewLauncher(life context.Context, d *Deps, t commands.Tenure, seat Seat) *Launcher {
 	return &Launcher{
-		Deps: d, seat: seat, tenure: t, life: life,
+		Deps: d, seat: seat, tenure: t, life: life, began: time.Now(),
 		placing: make(chan struct{}, 1), pushing: semaphore.NewWeighted(maxPushing), states: map[string]*launchState{},
 	}
 }

@@ -19,6 +19,8 @@ import (
 
 const (
 	verbTimeout = time.Minute
+	// StartTakes is how long a provider's start may take. It goes on if its node dies, and no witness waits for it.
+	StartTakes = verbTimeout
 	// maxResponse leaves room for a provider that returns much more output than is kept.
 	maxResponse = 8 << 20
 	// pipeTimeout is how long to wait for the end of a provider's output after it has exited. A process that it
