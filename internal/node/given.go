@@ -108,6 +108,8 @@ type Given struct {
 	// held that lock, and whose leases may be taken at once.
 	LockDigest   string
 	Predecessors []events.Incarnation
+	// CrashLoop is as in seat.Config.
+	CrashLoop bool
 	// WitnessDigest is the digest of the secret of this process's witness; "" if it has none.
 	WitnessDigest string
 

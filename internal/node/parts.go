@@ -34,7 +34,7 @@ func (n *Node) assembleSeats(ctx context.Context) {
 			Adaptive: n.Config.Seat.Limits == "adaptive",
 		},
 		RunsSeats: slices.Contains(n.Config.Node.Roles, events.RoleSeats), Protocol: seat.Protocol, Local: n.local(), DeadOwners: n.deadOwners(),
-		Witness: n.WitnessDigest,
+		Witness: n.WitnessDigest, CrashLoop: n.CrashLoop,
 	}
 	n.inboxes = turn.NewInboxes(worker, n.mail, n.Started, n.Log)
 	n.inboxes.Watch = n.Watchdog.Watch

@@ -36,6 +36,7 @@ func (m *machine) findPredecessors(dir dataDir, swept bool) {
 	if m.runs, m.Predecessors, whyNot = stored.Start(m.LockDigest, time.Now(), swept); whyNot != "" {
 		m.Log.Info("fast_restart_unavailable", "why", whyNot)
 	}
+	m.CrashLoop = m.runs.CrashLoop()
 }
 
 // recordRun tells successors of this process, and whether it has stopped cleanly.

@@ -19,5 +19,6 @@ func (p *process) inherit(before *process, g *node.Given) {
 		}
 	}
 	p.runs, g.Predecessors, _ = p.runs.Start(g.LockDigest, time.Now(), true)
+	g.CrashLoop = p.runs.CrashLoop()
 	p.runs = p.runs.With(p.Self)
 }

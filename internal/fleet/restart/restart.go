@@ -73,11 +73,14 @@ func (r Record) Start(digest string, now time.Time, swept bool) (next Record, de
 	switch {
 	case !swept:
 		return next, nil, "programs of an earlier process are still running"
-	case len(next.Crashes) > maxCrashes:
+	case next.CrashLoop():
 		return next, nil, fmt.Sprintf("the node crashed more than %d times in %.0f minutes", maxCrashes, crashWindow.Minutes())
 	}
 	return next, r.Owners, ""
 }
+
+// CrashLoop reports whether the process that Start has returned r for follows too many crashes.
+func (r Record) CrashLoop() bool { return len(r.Crashes) > maxCrashes }
 
 // With returns the record to store before self claims anything.
 func (r Record) With(self events.Incarnation) Record {

@@ -232,6 +232,20 @@ func TestAnEndFreesOnlyTheLeasesOfItsProcess(t *testing.T) {
 	})
 }
 
+func TestANodeInACrashLoopStaysOutDespiteItsWitness(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a, b, c := witnessedFleet(t, 2)
+		c.Kill()
+		reveal(t, "c", a)
+
+		again := f.Start(seattest.Config{ID: "c", CrashLoop: true})
+		holds(f, []*seattest.Node{a, b, again}, 3, 3, 0)
+		if took := f.Until(func() bool { return again.Host.Ready() == nil }); took < ttl {
+			t.Errorf("it has rejoined after %v", took)
+		}
+	})
+}
+
 func TestASeatReservedForAnEndedNodeIsFree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, b, c := witnessedFleet(t, 2)

@@ -33,6 +33,9 @@ type Config struct {
 	DeadOwners *[]events.Incarnation // see commands.Claim
 	// Witness is the events.WitnessDigest of this process's witness; "" if it has none.
 	Witness string
+	// CrashLoop makes the node wait until its predecessor's presence has lapsed, even if that one is proven to have ended.
+	// Meanwhile healthy peers take the seats.
+	CrashLoop bool
 }
 
 // Heartbeat is how often a holder renews at the latest (L7).

@@ -145,6 +145,10 @@ func (p *presence) claim(ctx context.Context, facts events.NodeFacts) (commands.
 	lease := events.NodeLease(p.cfg.NodeID)
 	c := p.cfg.claim(p.deps.endOf)
 	c.Node = &facts
+	if p.cfg.CrashLoop {
+		c.Ends = nil
+	}
+
 	t, err := p.deps.Leases.Claim(ctx, lease, c, p.deps.LogClock.UnseenFor)
 	var other *aggregates.HeldError
 	if !errors.As(err, &other) || other.Owner != p.deps.Self {

@@ -29,6 +29,8 @@ type Config struct {
 	DeadOwners *[]events.Incarnation
 	// Witness is the digest of the node's witness. Such a node reads the feature level as it starts.
 	Witness string
+	// CrashLoop is as in seat.Config.
+	CrashLoop bool
 	// Parts of each seat; made once the node itself is put together.
 	Parts func(*Node) []component.Part
 	// Renewed is told what the host tells of renewed seats.
@@ -130,7 +132,7 @@ func (f *Fleet) host(n *Node, cfg Config) *seat.Host {
 	c := seat.Config{
 		NodeID: cfg.ID, Facts: events.NodeFacts{Roles: []string{events.RoleSeats}, Labels: cfg.Labels},
 		TTL: f.TTL, SweepInterval: 5 * time.Second, Limits: cfg.Limits, Local: cfg.Local, RunsSeats: !cfg.Watches,
-		Protocol: cmp.Or(cfg.Protocol, seat.Protocol), DeadOwners: cfg.DeadOwners, Witness: cfg.Witness,
+		Protocol: cmp.Or(cfg.Protocol, seat.Protocol), DeadOwners: cfg.DeadOwners, Witness: cfg.Witness, CrashLoop: cfg.CrashLoop,
 	}
 	if cfg.Watches {
 		c.Facts.Roles = []string{"api"}
