@@ -117,17 +117,22 @@ func (a answers) Await(ctx context.Context, handle, eventID string) (projections
 	return a.n.Views.AwaitCompletion(ctx, handle, eventID)
 }
 
-// Liveness implements graph.Leases: it judges a presence by its newest event, as a sweep does.
+// Liveness implements graph.Leases: it judges a presence as a sweep does.
 func (a answers) Liveness(owner events.Incarnation) events.Liveness {
+	if a.n.host.EndOf(owner) != 0 {
+		return events.Lapsed
+	}
+	return a.livenessByTTL(owner)
+}
+
+// livenessByTTL judges a presence by its newest event alone. So a node that has crashed has one TTL to come back.
+func (a answers) livenessByTTL(owner events.Incarnation) events.Liveness {
 	_, here := a.n.host.Presence()
 	if owner == a.n.self {
 		if here {
 			return events.Live
 		}
 		return events.LivenessUnknown // it gave its presence up, which others may not have seen yet
-	}
-	if a.n.host.EndOf(owner) != 0 {
-		return events.Lapsed
 	}
 	last, known := a.n.host.Seen(owner)
 	if !known {

@@ -102,6 +102,7 @@ func (f *sandboxFleet) must(err error) {
 func (f *sandboxFleet) start(id, roles string) *nodetest.Node {
 	n := nodetest.Start(f.t.Context(), f.Fleet, id, func(_ *nodetest.Node, g *node.Given) {
 		g.Config.Node.Roles, g.Sandboxes = strings.Fields(roles), &f.provider
+		g.WitnessDigest = events.WitnessDigest(id)
 		g.Runner = func(company.Role) runner.Runner { return launcher{} }
 	})
 	f.t.Cleanup(func() { n.Stop() })
@@ -226,6 +227,24 @@ func TestSandboxNeedsAWorkersNode(t *testing.T) {
 		f.start("w", "workers")
 		f.Advance(10 * time.Second)
 		f.launch("dev")
+	})
+}
+
+func TestEndedWorkersNodeCountsForOneTTL(t *testing.T) {
+	withSandboxFleet(t, "seats", func(t *testing.T, f *sandboxFleet) {
+		w := f.start("w", "workers")
+		f.Advance(10 * time.Second)
+		w.Kill()
+		f.must(f.a.Up().Host().Ended(t.Context(), "w"))
+		f.Until(func() bool { _, ended := f.a.Up().Host().NodeEndedFor("w"); return ended })
+		f.launch("dev")
+
+		f.Advance(time.Minute)
+		f.send("ops", "late")
+		f.Advance(time.Second)
+		if c, _, _ := f.Op.Completed(t.Context(), "ops", "late"); !strings.Contains(string(c.Reply), "role workers") {
+			t.Errorf("the agent got %s", c.Reply)
+		}
 	})
 }
 

@@ -22,7 +22,7 @@ func (n *Node) wireAlerts(sender *notify.Sender, meter *meter.Meter, allowances 
 	}
 	a := answers{n}
 	sources := alert.Sources{
-		View: n.view, Copy: a.Copy, Liveness: a.Liveness, Usage: meter.Overview, Jobs: n.newJobReader().Summaries, Cursors: n.failingCursors,
+		View: n.view, Copy: a.Copy, Liveness: a.livenessByTTL, Usage: meter.Overview, Jobs: n.newJobReader().Summaries, Cursors: n.failingCursors,
 		Allowances: allowances.Recent, Alarms: alarms.List, URL: func() string { return n.company().URL },
 	}
 	d := &alert.Duty{

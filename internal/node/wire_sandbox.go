@@ -138,7 +138,7 @@ func (n *Node) canHostSandbox(ctx context.Context, handle string, spec events.Sa
 	return sandbox.Check(ctx, spec, n.secret, n.isolation().Sandbox(handle, spec))
 }
 
-// canRunSandbox returns an error if no node would poll a new sandbox.
+// canRunSandbox returns an error if no node would poll a new sandbox. One that may be restarting counts.
 func (n *Node) canRunSandbox(events.SandboxSpec) error {
 	if slices.Contains(n.Config.Node.Roles, roleWorkers) {
 		return nil
@@ -146,7 +146,7 @@ func (n *Node) canRunSandbox(events.SandboxSpec) error {
 	return n.view(func(r projections.Reader) error {
 		fleet, err := r.Fleet()
 		if err != nil || slices.ContainsFunc(fleet.Nodes, func(node projections.Node) bool {
-			return node.Holder != nil && slices.Contains(node.Roles, roleWorkers) && !answers{n}.lapsed(node.Holder.Owner)
+			return node.Holder != nil && slices.Contains(node.Roles, roleWorkers) && answers{n}.livenessByTTL(node.Holder.Owner) != events.Lapsed
 		}) {
 			return err
 		}
