@@ -29,6 +29,9 @@ func TellEnd(ctx context.Context, cfg ConnectConfig, secret string) error {
 	return err
 }
 
+// RefusedCredentials reports whether TellEnd has failed because the server does not take the credentials.
+func RefusedCredentials(err error) bool { return unauthorized(err) }
+
 // HearEnds calls heard with what TellEnd sends, one secret at a time, until ctx ends. A witness is answered before that, so that
 // it need not stay while the log elects a leader.
 func (j *JetStream) HearEnds(ctx context.Context, heard func(secret string)) error {

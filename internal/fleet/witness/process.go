@@ -47,22 +47,33 @@ func lastTold(node io.Reader) (fleet broker.ConnectConfig) {
 	}
 }
 
-// tell returns once a node has the secret, or after tellFor. It tries all servers at once, because some may be frozen, and one
-// has usually ended with the node. The other attempts end with this process.
+// tell returns once a node has the secret, once all servers have refused the credentials, or after tellFor. It tries all servers
+// at once, because some may be frozen, and one has usually ended with the node. The other attempts end with this process.
 func tell(ctx context.Context, fleet broker.ConnectConfig, secret string) {
 	ctx, done := context.WithTimeout(ctx, tellFor)
 	defer done()
 
+	told := make(chan bool, len(fleet.URLs))
 	for _, url := range fleet.URLs {
 		server := fleet
 		server.URLs = []string{url}
 		go func() {
-			defer done()
-			for broker.TellEnd(ctx, server, secret) != nil && retry.Sleep(ctx, tellAgain) {
+			err := broker.TellEnd(ctx, server, secret)
+			for err != nil && !broker.RefusedCredentials(err) && retry.Sleep(ctx, tellAgain) {
+				err = broker.TellEnd(ctx, server, secret)
 			}
+			told <- err == nil
 		}()
 	}
-	if len(fleet.URLs) > 0 {
-		<-ctx.Done()
+
+	for range fleet.URLs {
+		select {
+		case has := <-told:
+			if has {
+				return
+			}
+		case <-ctx.Done():
+			return
+		}
 	}
 }
