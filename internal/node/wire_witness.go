@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/fleet/witness"
@@ -11,8 +12,12 @@ import (
 
 // wireWitness keeps the node's witness informed, and listens to those of the other nodes.
 func (n *Node) wireWitness() (m module) {
+	m.observe = func(e events.Event) { n.duties.Observe(e) } // the duties are made after the modules
 	if n.jetStream == nil || !n.hasPeers() {
 		return m
+	}
+	if witness.Unreachable(n.Config.Stream) {
+		n.Log.Warn("witness_unheard", "do", "set stream.listen to this server's address in the routes; until then, the other servers' witnesses cannot reach it")
 	}
 
 	m.loops = append(m.loops, func(ctx context.Context) error {
@@ -33,7 +38,9 @@ func (n *Node) wireWitness() (m module) {
 }
 
 // hasPeers reports whether other nodes may share the event log, and keep it when this one has ended.
-func (g *Given) hasPeers() bool { return g.Config.Clustered() || g.Config.Stream.Type != nodeconfig.StreamEmbedded }
+func (g *Given) hasPeers() bool {
+	return g.Config.Clustered() || g.Config.Stream.Type != nodeconfig.StreamEmbedded
+}
 
 // toFleet is how the witness reaches the other nodes once this one has ended.
 func (n *Node) toFleet() broker.ConnectConfig {

@@ -73,6 +73,7 @@ type Runner struct {
 	deps   Deps
 	duties []Duty
 	log    *slog.Logger
+	freed  []chan struct{} // for each duty, with one slot; see Observe
 
 	mu   sync.Mutex // guards held; not held while calling out
 	held map[string]*term
@@ -98,7 +99,26 @@ func NewRunner(cfg Config, deps Deps, duties ...Duty) *Runner {
 	if deps.Watch == nil {
 		deps.Watch = (*watchdog.Dog)(nil).Watch
 	}
-	return &Runner{cfg: cfg, deps: deps, duties: duties, log: deps.Log.With(keyNode, cfg.NodeID), held: map[string]*term{}}
+	r := &Runner{cfg: cfg, deps: deps, duties: duties, log: deps.Log.With(keyNode, cfg.NodeID), held: map[string]*term{}}
+	for range duties {
+		r.freed = append(r.freed, make(chan struct{}, 1))
+	}
+
+	return r
+}
+
+// Observe takes in an event of FLEET that Deps.Ends knows already. When a process has ended, the runner asks for the duties
+// that it does not hold, without waiting for their ticks. Observe does not block.
+func (r *Runner) Observe(e events.Event) {
+	if _, ended := e.(events.NodeEnded); !ended {
+		return
+	}
+	for _, freed := range r.freed {
+		select {
+		case freed <- struct{}{}:
+		default:
+		}
+	}
 }
 
 // Run ticks until ctx ends, then gives every duty back, after its last tick.
@@ -106,8 +126,8 @@ func (r *Runner) Run(ctx context.Context) error {
 	beating, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var beats, loops sync.WaitGroup
 	beats.Go(func() { r.heartbeats(beating) })
-	for _, d := range r.duties {
-		loops.Go(func() { r.loop(ctx, d) })
+	for i, d := range r.duties {
+		loops.Go(func() { r.loop(ctx, d, r.freed[i]) })
 	}
 	loops.Wait()
 	stop()
@@ -119,7 +139,7 @@ func (r *Runner) Run(ctx context.Context) error {
 }
 
 // loop ticks one duty: at once, then every so often.
-func (r *Runner) loop(ctx context.Context, d Duty) {
+func (r *Runner) loop(ctx context.Context, d Duty, freed <-chan struct{}) {
 	beat := r.deps.Watch("duty " + d.Name)
 	defer beat.Done()
 	idle := time.NewTicker(beat.Cadence())
@@ -135,6 +155,10 @@ func (r *Runner) loop(ctx context.Context, d Duty) {
 			r.releaseIfUnready(ctx, d)
 			beat.Waits(0)
 			continue
+		case <-freed:
+			if r.mine(d.Name) != nil {
+				continue
+			}
 		case <-due.C:
 		}
 		beat.Waits(tickTimeout + claimTimeout)

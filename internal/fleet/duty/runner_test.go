@@ -20,6 +20,8 @@ import (
 type worker struct {
 	*node
 	shell   *commands.Shell
+	runner  *duty.Runner
+	ends    sync.Map // the position of the proof, by incarnation
 	ticks   atomic.Int32
 	unready atomic.Bool
 	stop    func() // tells it to stop, and waits for the end
@@ -30,8 +32,13 @@ type worker struct {
 func (w *world) worker(id string, every time.Duration, ticking func(ctx context.Context) error) *worker {
 	n := w.node(id, usual)
 	k := &worker{node: n, shell: commands.New(broker.NewLog(n.conn), w.subjects, w.incarnation(id))}
-	r := duty.NewRunner(duty.Config{NodeID: id, TTL: ttl, Protocol: 4}, duty.Deps{
+	k.runner = duty.NewRunner(duty.Config{NodeID: id, TTL: ttl, Protocol: 4}, duty.Deps{
 		Leases: k.shell, Unseen: n.logClock.UnseenFor, Now: n.clocks.now, Log: slog.New(slog.NewTextHandler(n.log, nil)),
+		Ends: func(owner events.Incarnation) uint64 {
+			stored, _ := k.ends.Load(owner)
+			position, _ := stored.(uint64)
+			return position
+		},
 	}, duty.Duty{Name: "sweep", Every: every, Ready: func() bool { return !k.unready.Load() }, Tick: func(ctx context.Context) error {
 		k.ticks.Add(1)
 		if ticking != nil {
@@ -41,7 +48,7 @@ func (w *world) worker(id string, every time.Duration, ticking func(ctx context.
 	}})
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var running sync.WaitGroup
-	running.Go(func() { _ = r.Run(ctx) })
+	running.Go(func() { _ = k.runner.Run(ctx) })
 	var once sync.Once
 	k.stop = func() { once.Do(func() { cancel(); running.Wait() }) }
 	w.t.Cleanup(k.stop)
@@ -230,6 +237,32 @@ func TestUnreadyNodeReleasesItsDuty(t *testing.T) {
 		time.Sleep(time.Minute)
 		if l := w.duty(); l.Epoch != 2 || a.ticks.Load() != 2 {
 			t.Errorf("lease %+v after %d ticks; want a second tenure and a second tick", l, a.ticks.Load())
+		}
+	})
+}
+
+func TestDutyOfAnEndedNodeIsClaimedBeforeItsTick(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		a := w.worker("a", time.Hour, nil)
+		synctest.Wait()
+		b := w.worker("b", time.Hour, nil)
+		synctest.Wait()
+		end := func(owner events.Incarnation) {
+			b.ends.Store(owner, uint64(1))
+			b.runner.Observe(events.NodeEnded{Owner: owner})
+			synctest.Wait()
+		}
+
+		end(w.incarnation("c"))
+		if b.ticks.Load() != 0 {
+			t.Fatal("the end of another node has freed the duty")
+		}
+
+		end(a.shell.Self())
+		end(w.incarnation("d"))
+		if got := b.ticks.Load(); got != 1 {
+			t.Errorf("the successor has ticked %d times, want once", got)
 		}
 	})
 }
