@@ -211,6 +211,8 @@ func about(subject string) (text, seat string) {
 			return rest[3], rest[3]
 		}
 		return rest[2] + ":" + rest[3], ""
+	case rest[0] == "fleet" && rest[1] == "ending" && len(rest) == 4:
+		return "node:" + rest[2], ""
 	case rest[0] == "fleet" && rest[1] == "saga" && len(rest) == 4:
 		return rest[3], rest[3]
 	case rest[0] == "fleet" && slices.Contains([]string{"integration", "estate", "erasure", "block", "removal"}, rest[1]) && len(rest) == 3:

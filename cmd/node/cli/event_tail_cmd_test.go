@@ -30,6 +30,12 @@ func TestTailSaysWhatFits(t *testing.T) {
 	}
 }
 
+func TestTailTakesNoEndedNodeForASeat(t *testing.T) {
+	if text, seat := about("crewlet.fleet.ending.node-b.0bafe2"); text != "node:node-b" || seat != "" {
+		t.Errorf("got %q about seat %q", text, seat)
+	}
+}
+
 // TestTailKnowsTheSeat proves that --seat finds every event that is about one.
 func TestTailKnowsTheSeat(t *testing.T) {
 	subjects, err := events.NewSubjects(eventstest.Prefix)
