@@ -25,6 +25,7 @@ stream:
   replicas: 1                         # copies of each stream: 3 in a cluster of three
   # Three or five embedded servers make one cluster. Every node of it has this section,
   # replicas: 3, its own node.id, coordination.type: embedded-kv, and at first an empty data_dir.
+  # Set listen too, such as 10.0.0.1:4222, or a crashed node's seats wait for their leases.
   #   cluster:
   #     name: acme
   #     listen: 10.0.0.1:6222         # for the other servers
