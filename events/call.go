@@ -79,7 +79,7 @@ type CallReturned struct {
 }
 
 // WhyReplayed is the reason that lists of calls give for a repeat that only got the earlier result. Its outcome there is refused.
-const WhyReplayed = "an earlier attempt made this call, and the agent got its result"
+const WhyReplayed = "an earlier attempt made this call, so it was not made again"
 
 func (e CallReturned) validate() error {
 	err := e.OutsideCall.validate(e.RowBody)
