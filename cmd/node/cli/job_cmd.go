@@ -329,7 +329,7 @@ func addSoFar(add func(name, value string), b *model.JobBackground) {
 
 	switch {
 	case b.EarlierCalls == nil:
-		add("earlier", unknown)
+		add("earlier", "the list of this conversation's calls is not available")
 	case b.MoreEarlierCalls:
 		add("earlier", "this list may be incomplete")
 	}

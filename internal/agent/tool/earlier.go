@@ -18,7 +18,9 @@ const NameConfirm = "confirm_call"
 // n*n further denials; see Wording.loosened.
 const maxDenials = 10
 
-const whyNewWords = "the program words it anew each time. Let it call list_tools, so that it resumes after a decision"
+// whyUnasked is the reason for a refusal at that limit.
+const whyUnasked = "people were asked about this tool's possible repeats too often, so nobody was asked about this call. " +
+	"It may or may not have been made before. The agent must skip the calls that its turn lists as made"
 
 type confirmed struct{}
 
@@ -116,11 +118,8 @@ func (e *Earlier) match(ctx context.Context, t Tool, args json.RawMessage) (Matc
 	lent := slices.DeleteFunc(slices.Clone(e.replayed), func(p Past) bool { return !p.lent })
 	open := slices.DeleteFunc(callsOf(t.Name, slices.Concat(lent, e.left)), func(p Past) bool { return !p.open() })
 	calls := len(callsOf(t.Name, slices.Concat(e.replayed, e.left)))
-	switch {
-	case len(open) > 0 && len(denied) >= maxDenials:
-		return Match{Denied: &denied[len(denied)-1]}, -1
-	case len(open) > 0 && e.wording.denials(t.Name) >= maxDenials+calls*calls:
-		return Match{Denied: &Past{Why: whyNewWords}}, -1
+	if len(open) > 0 && (len(denied) >= maxDenials || e.wording.denials(t.Name) >= maxDenials+calls*calls) {
+		return Match{Denied: &Past{Why: whyUnasked}}, -1
 	}
 
 	return Match{Open: open}, -1
