@@ -57,3 +57,12 @@ func shapeOf(p Past) Shape {
 
 	return s
 }
+
+func shapesOf(calls []Past) []Shape {
+	shapes := make([]Shape, len(calls))
+	for i, p := range calls {
+		shapes[i] = shapeOf(p)
+	}
+
+	return shapes
+}

@@ -61,7 +61,7 @@ func (w Wording) IfDenied(call Past, open, closed []Past) *Denial {
 	}
 
 	d := Denial{Tool: call.Tool, Call: shapeOf(call)}
-	d.Loose = w.loosened(d.Call, slices.Concat(candidates, callsOf(call.Tool, closed)))
+	d.Loose = w.loosened(d.Call, shapesOf(candidates), shapesOf(callsOf(call.Tool, closed)))
 	if p, certain := append(slices.Clip(w), d).original(d.Call, candidates); certain {
 		d.Of = p.Same
 		d.Confirms = !p.hasResult()
@@ -70,17 +70,12 @@ func (w Wording) IfDenied(call Past, open, closed []Past) *Denial {
 	return &d
 }
 
-// loosened returns the places that must be wording if call is one of made.
+// loosened returns the places that must be wording if call is one of the candidates.
 //
 // Suppose that a place tells calls apart, as an order's number does. Then each value that was denied there is a call of its
 // own. If no call with that text has the value, it must be one of those that have another text. So once there are more such
-// values than such calls, the place cannot tell calls apart.
-func (w Wording) loosened(call Shape, made []Past) (loose []Place) {
-	shapes := make([]Shape, len(made))
-	for i, p := range made {
-		shapes[i] = shapeOf(p)
-	}
-
+// values than such calls, the place cannot tell calls apart. Earlier denials may have meant a call that is closed by now.
+func (w Wording) loosened(call Shape, candidates, closed []Shape) (loose []Place) {
 	for place := range call.Numbers {
 		values := map[string]bool{call.Numbers[place]: true}
 		for _, d := range w {
@@ -90,7 +85,7 @@ func (w Wording) loosened(call Shape, made []Past) (loose []Place) {
 		}
 
 		otherTexts := 0
-		for _, s := range shapes {
+		for _, s := range slices.Concat(candidates, closed) {
 			if _, has := s.Numbers[place]; !has {
 				otherTexts++
 				continue
@@ -101,7 +96,9 @@ func (w Wording) loosened(call Shape, made []Past) (loose []Place) {
 			}
 		}
 
-		if len(values) > otherTexts {
+		hasOtherText := func(s Shape) bool { return s.Numbers[place] == "" }
+		aloneProves := values[call.Numbers[place]] && !slices.ContainsFunc(candidates, hasOtherText)
+		if aloneProves || len(values) > otherTexts {
 			loose = append(loose, place)
 		}
 	}
