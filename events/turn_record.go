@@ -165,7 +165,7 @@ type TurnStep struct {
 	CallID  string          `json:"call_id,omitempty"`
 	Refusal string          `json:"refusal,omitempty"` // the code of a refused call
 	Local   bool            `json:"local,omitempty"`   // the call's effect stays on its node
-	// Final marks a call whose result the agent did not go on from, and the end of an attempt that is not to be resumed.
+	// Final marks a call whose result the agent did not go on from, and an answer or the end of an attempt that is not to be resumed.
 	Final bool   `json:"final,omitempty"`
 	From  string `json:"from,omitempty"`  // the run that is resumed
 	Taken int    `json:"taken,omitempty"` // how many of the steps that it had, inherited ones too

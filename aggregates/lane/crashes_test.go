@@ -28,6 +28,7 @@ func TestAfterCrashes(t *testing.T) {
 		"its second crash":                   {open: open{cutOff(1, 2, 8)}, want: 8},
 		"its second crash, among failures":   {open: open{cutOff(1, 7, 7)}, tried: failed(1, 5), want: 7},
 		"other mail has failed":              {open: open{cutOff(1, 2, 8)}, tried: failed(2, 5), want: 8},
+		"another suspect has crashed since":  {open: open{cutOff(1, 2, 6), cutOff(2, 3, 8)}, want: 8},
 		"its last attempt has ended":         {open: open{{Seq: 1, Attempts: 3, RanAt: 8}}, tried: failed(1, 1)},
 		"beside a suspect":                   {open: open{{Seq: 1}, cutOff(2, 2, 8)}},
 		"it was in the suspect's crash":      {open: open{cutOff(1, 1, 8), cutOff(2, 3, 8)}},

@@ -78,7 +78,14 @@ func (m *Memories) Unreturned(ctx context.Context, tenure commands.Tenure, threa
 	s.ask(func(k *knowledge.Seat) { known = k.CallsIn(thread, mail) })
 	for _, c := range known {
 		epoch, unreturned := s.unreturned(c)
-		if !unreturned {
+		var handedOn bool
+		s.ask(func(*knowledge.Seat) {
+			if unreturned && !s.handsOn(c) {
+				s.former[c.ID()] = time.Time{}
+			}
+			handedOn = s.handsOn(c)
+		})
+		if c.Outcome != events.CallUnknown || (!unreturned && !handedOn) {
 			continue
 		}
 
@@ -89,7 +96,9 @@ func (m *Memories) Unreturned(ctx context.Context, tenure commands.Tenure, threa
 				continue
 			}
 		}
-		calls = append(calls, turn.FormerCall{OutsideCall: c.OutsideCall, Epoch: epoch})
+		if unreturned {
+			calls = append(calls, turn.FormerCall{OutsideCall: c.OutsideCall, Epoch: epoch})
+		}
 	}
 
 	return calls

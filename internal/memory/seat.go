@@ -25,6 +25,7 @@ type seat struct {
 	settled uint64                // the writer's alone: the position of fence up to which the rows are read
 	heard   uint64                // the writer's alone: the position of a recent fenced change; it has missed none before that
 	opened  time.Time             // when the tenure came up
+	former  formerCalls           // guarded by mu
 	life    context.Context
 	end     context.CancelCauseFunc
 	writer  sync.WaitGroup // of the goroutines that write
@@ -66,6 +67,7 @@ type seat struct {
 func newSeat(ctx context.Context, d Deps, fence *commands.MemoryFence) *seat {
 	s := &seat{Deps: d, handle: fence.Tenure.Lease.ID, fence: fence, settled: fence.Opened, lookedFrom: fence.Opened, reflected: knowledge.Reflected{UpTo: fence.Opened}, used: map[events.RowID]events.RowUse{}, aside: map[events.RowID]time.Time{}, totals: totalRows{}, runs: runs{calling: map[events.RowID]bool{}}, unread: map[string]bool{}}
 	s.opened = time.Now()
+	s.former = formerCalls{}
 	s.life, s.end = context.WithCancelCause(context.WithoutCancel(ctx)) // it outlives the acquisition
 	s.Log = d.Log.With("seat", s.handle, "epoch", fence.Tenure.Epoch)
 	return s

@@ -40,6 +40,7 @@ func (m *Memories) Open(t *turn.Turn) {
 	var r *run
 	s.ask(func(k *knowledge.Seat) {
 		t.Knew, t.Before, r = k.UpTo(), s.before(k, mail), s.runs.begin(t.Run, mail)
+		t.Before = append(t.Before, s.handedOn(k, t)...)
 	})
 	past := &recollection{m: m, s: s, t: t}
 	t.Recollection, t.Remembers = past, sync.OnceValue(func() json.RawMessage { return m.opening(s, t, r, past.omitted) })
@@ -85,6 +86,9 @@ func (m *Memories) Record(ctx context.Context, tenure commands.Tenure, t turn.Tu
 	if s := m.of(t.Seat); s != nil {
 		s.ask(func(k *knowledge.Seat) {
 			calls = m.settled(k, t.Seat, c.EventIDs)
+			if len(c.Reply) > 0 {
+				s.noteTold(k, &t)
+			}
 			if r := s.runs.of(t.Run); r != nil {
 				e.Skills, told = both(e.Skills, r.skills), r.told
 				s.runs.end(r)

@@ -167,7 +167,7 @@ func (b *mailbox) recount(ctx context.Context) disposition {
 	return proceed
 }
 
-// search reads the missing mail again, from a leader that hears from a majority.
+// search reads the missing mail again.
 func (b *mailbox) search(ctx context.Context) error {
 	missing := b.count.Missing()
 	if len(missing) == 0 {

@@ -2,7 +2,6 @@ package turn
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -28,7 +27,15 @@ const (
 )
 
 // errAwaitsCall ends an attempt at a call that would act. It is an ErrFenced, so that runners show it to no agent.
-var errAwaitsCall = fmt.Errorf("%w: a call of the seat's former holder may still be under way, and the turn acts after that", runner.ErrFenced)
+var errAwaitsCall error = awaitsCallError{}
+
+type awaitsCallError struct{}
+
+func (awaitsCallError) Error() string {
+	return "a call of the seat's former holder may still be under way, and the turn acts after that"
+}
+
+func (awaitsCallError) Is(target error) bool { return target == runner.ErrFenced }
 
 // A FormerCall is a call of an earlier tenure that has a Wait, and of which the log has no result.
 type FormerCall struct {
@@ -102,6 +109,7 @@ func (a *attempt) noteAwaitedCall(pause time.Duration) {
 
 // tellUnderWay says in the turn's earlier calls which of them may still take effect, and until when.
 func (a *attempt) tellUnderWay() {
+	a.turn.Early = len(a.underWay) > 0
 	for _, call := range a.underWay {
 		for i, p := range a.turn.Before {
 			if p.Outcome == events.CallUnknown && p.Tool == call.Tool && p.At.Equal(call.Began) {
@@ -122,4 +130,13 @@ func acts(t tool.Tool, suspends bool) bool {
 func (c *fencedCalls) awaitFormer() error {
 	c.awaited.Store(true)
 	return errAwaitsCall
+}
+
+// failure returns the error that a job is to show. A wait for a call is none.
+func (a *attempt) failure() error {
+	if a.awaited {
+		return nil
+	}
+
+	return a.err
 }

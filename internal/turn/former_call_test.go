@@ -223,15 +223,7 @@ func TestPersonIsAskedAboutARepeatOnlyAfterTheWait(t *testing.T) {
 // A job's resume and the inbox's mail are in different mailboxes.
 func TestMailActsOnlyAfterTheCallOfAJobInItsConversation(t *testing.T) {
 	atTill(t, ", approve: [shop__pay]", func(t *testing.T, s *till) {
-		order, _ := completed(t, s.Fleet, "order")
 		s.takeOver()
-		if took := s.Until(func() bool { return s.done(order.Next) }); took > 3*time.Second {
-			t.Errorf("the job went on %v after the claim", took)
-		}
-		if asked := s.model.Requests(); !strings.Contains(asked[len(asked)-1].Last().Content, "may still be under way until") {
-			t.Errorf("the model was told %s", asked[len(asked)-1].Last().Content)
-		}
-
 		sayIn(t, s.Fleet, "ines", "more")
 		s.Advance(payTimeout - 10*time.Second)
 		if s.done("more") {
@@ -250,6 +242,115 @@ func TestMailWithoutAConversationWaitsForNoOtherCall(t *testing.T) {
 		s.Advance(2 * time.Second)
 		if s.made() != "cut, under way" {
 			t.Errorf("the calls are %q", s.made())
+		}
+	})
+}
+
+func TestJobWaitsForTheResultOfItsApprovedCall(t *testing.T) {
+	atTill(t, withKey+", approve: [shop__pay]", func(t *testing.T, s *till) {
+		order, _ := completed(t, s.Fleet, "order")
+		s.lapse()
+		s.first.Conn.Faults.CutOff(false)
+		s.Advance(20 * time.Second)
+		if s.done(order.Next) {
+			t.Fatal("the job has not waited")
+		}
+
+		close(s.paid)
+		s.Until(func() bool { return s.done(order.Next) })
+		if asked := s.model.Requests(); !strings.Contains(asked[len(asked)-1].Last().Content, "4711") {
+			t.Errorf("the model was told %s", asked[len(asked)-1].Last().Content)
+		}
+	})
+}
+
+// repliesUnknown has the order answered by a later tenure, while the call goes on.
+func (s *till) repliesUnknown() {
+	s.lapse()
+	s.first.Conn.Faults.CutOff(false)
+	s.want("row unknown ", 1, "under way")
+	s.set(func() { s.told = "" })
+}
+
+// wantReplayed checks that the mail got the result of the order's call.
+func (s *till) wantReplayed(id string) {
+	s.t.Helper()
+	s.Until(func() bool { return s.done(id) })
+	if c, _ := completed(s.t, s.Fleet, id); string(c.Reply) != `{"text":"step 4711"}` || s.made() != "returned" {
+		s.t.Errorf("replied %s to %s, with the calls %q", c.Reply, id, s.made())
+	}
+}
+
+func TestLaterMailThatWaitsGetsTheLateResult(t *testing.T) {
+	atTill(t, withKey, func(t *testing.T, s *till) {
+		s.repliesUnknown()
+		sayIn(t, s.Fleet, "ines", "again")
+		s.Advance(5 * time.Second)
+		if s.done("again") || !strings.Contains(s.told, "may still be under way until") {
+			t.Errorf("done: %v; the model was told %q", s.done("again"), s.told)
+		}
+		sayIn(t, s.Fleet, "ines", "again-2")
+		s.Advance(time.Second)
+
+		close(s.paid)
+		s.wantReplayed("again")
+		s.wantReplayed("again-2")
+
+		s.Advance(time.Second)
+		sayIn(t, s.Fleet, "ines", "again-3") // by now she knows of the payment, and means another
+		s.Until(func() bool { return s.made() == "returned, returned" })
+	})
+}
+
+func TestMailAfterTheLateResultGetsIt(t *testing.T) {
+	for _, after := range []time.Duration{time.Second, 10 * time.Minute} {
+		t.Run(after.String(), func(t *testing.T) {
+			atTill(t, withKey, func(t *testing.T, s *till) {
+				s.repliesUnknown()
+				close(s.paid)
+				s.Advance(after)
+				sayIn(t, s.Fleet, "ines", "again")
+				s.wantReplayed("again")
+			})
+		})
+	}
+}
+
+func TestPersonIsAskedIfLaterMailRepeatsACallWithoutAResult(t *testing.T) {
+	atTill(t, "", func(t *testing.T, s *till) {
+		s.takeOver()
+		s.want("row unknown ", 2, "cut")
+		sayIn(t, s.Fleet, "ines", "again")
+		s.Advance(payTimeout - 10*time.Second)
+		s.Until(func() bool { return s.done("again") || s.made() != "cut" })
+		if c, _ := completed(t, s.Fleet, "again"); !strings.HasSuffix(c.Next, ".finished") || s.made() != "cut" {
+			t.Errorf("replied %s, with the calls %q", c.Reply, s.made())
+		}
+
+		record, _ := json.Marshal(s.History(events.StreamTurns))
+		if !strings.Contains(string(record), "the turn acts after that") || strings.Contains(string(record), "no longer holds") {
+			t.Errorf("the record is %s", record)
+		}
+	})
+}
+
+func TestSuspectsRunOneAtATime(t *testing.T) {
+	atTill(t, "", func(t *testing.T, s *till) {
+		close(s.paid)
+		s.want("step 4711", 1, "returned")
+		sayIn(t, s.Fleet, "eve", "riddle-1")
+		sayIn(t, s.Fleet, "otto", "riddle-2")
+		s.Advance(time.Second)
+		b := s.takeOver()
+		s.Advance(time.Second)
+		b.Kill()
+
+		asked := len(s.model.Requests())
+		s.boot("c")
+		s.Until(func() bool { return len(s.model.Requests()) > asked })
+		s.Advance(5 * time.Second)
+		if begun := len(s.model.Requests()) - asked; begun != 1 {
+			t.Errorf("%d turns have begun", begun)
 		}
 	})
 }

@@ -26,7 +26,8 @@ type gate struct {
 	opened time.Time  // when the tenure came up
 	late   *lateCalls // the node's
 
-	wait atomic.Pointer[runner.WaitError] // the newest; it may be over
+	suspect atomic.Pointer[attempt]          // the one attempt on mail that may end the node
+	wait    atomic.Pointer[runner.WaitError] // the newest; it may be over
 }
 
 func newGate() *gate { return &gate{change: make(chan struct{}), opened: time.Now()} }

@@ -300,3 +300,37 @@ func TestMailThatFailedDuringItsCallKeepsItsPlace(t *testing.T) {
 		w.Agents = acting{w.Agents}
 	})
 }
+
+// withShell has agents with tools of their own.
+type withShell struct{ turn.Agents }
+
+type shellRunner struct{ runner.Runner }
+
+func (r shellRunner) Traits() runner.Traits {
+	traits := r.Runner.Traits()
+	traits.OwnTools = true
+
+	return traits
+}
+
+func (s withShell) Agent(handle string) (turn.Agent, error) {
+	agent, err := s.Agents.Agent(handle)
+	if err != nil {
+		return agent, err
+	}
+	agent.Runner = shellRunner{agent.Runner}
+
+	return agent, nil
+}
+
+func TestAgentWithItsOwnToolsDoesNotBeginDuringACall(t *testing.T) {
+	withWide(t, 1, func(w *wide) {
+		w.play("a1 5s b1 2m")
+		if got := strings.Join(w.began(), " "); got != "b1 a1" {
+			w.t.Errorf("it ran %s", got)
+		}
+	}, func(w *turn.Worker) {
+		w.Memory = callInA{}
+		w.Agents = withShell{w.Agents}
+	})
+}

@@ -109,6 +109,9 @@ func (w *Worker) startRecord(ctx context.Context, t *Turn, owner events.Incarnat
 		Others: slices.DeleteFunc(t.People(), func(p string) bool { return p == t.Events[0].Sender }), Chains: t.chains(),
 	}, alone)
 	recorder.Add(events.TurnStep{Kind: events.StepStarted, At: t.Began, Revision: revision, Requester: t.Baggage.Requester, Program: t.About != nil})
+	if t.Early { // the next attempt may act, so it must not go on from what this one reads
+		recorder.BarResume()
+	}
 	if t.About != nil {
 		t.About.Recorder = recorder
 	}
@@ -145,9 +148,6 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 		return
 	}
 	end := events.TurnStep{Took: events.MillisOf(time.Since(t.Began)), Outcome: string(o.Ending), Output: a.final, Usage: t.Usage, Final: r.Restart}
-	if len(a.underWay) > 0 && o.Recorded == "" { // the next attempt may act, so it must not go on from what this one has read
-		end.Final = true
-	}
 	if a.next != "" {
 		end.Outcome = "suspended"
 	}

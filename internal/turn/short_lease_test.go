@@ -33,8 +33,8 @@ const (
 )
 
 // till is a fleet whose seat dev has a model. For the mail "order" it calls shop__pay, and then answers with what it knows
-// of the call. It never finishes its answer to "riddle". For "more" it reads shop__paid, and pays unless that shows a payment. It answers
-// other mail at once.
+// of the call. It never finishes its answer to "riddle". For "more" it reads shop__paid, and pays unless that shows a payment. For
+// "again" it pays whatever it knows. It answers other mail at once.
 type till struct {
 	*seattest.Fleet
 	t     *testing.T
@@ -140,7 +140,11 @@ func (s *till) answer(r modeltest.Request) modeltest.Answer {
 	case last.Role == llm.Tool:
 	case json.NewDecoder(strings.NewReader(last.Content)).Decode(&turn) != nil:
 		return modeltest.Answer{Text: "Hello."}
-	case turn.Events[0].ID == "riddle":
+	case strings.HasPrefix(turn.Events[0].ID, "again"):
+		if len(turn.Before) > 0 {
+			s.told += turn.Before[0].Why
+		}
+	case strings.HasPrefix(turn.Events[0].ID, "riddle"):
 		return modeltest.Answer{Text: "Let me think.", Fault: modeltest.Stalled}
 	case turn.Events[0].ID == "more":
 		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__paid"}}}

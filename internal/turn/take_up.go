@@ -15,6 +15,8 @@ import (
 
 // This file takes up the turns that an earlier tenure left unfinished (docs/design/turns.md).
 
+const whyCrashes = "several nodes were lost while they worked on the seat's mail"
+
 // leaseTTL returns the seat's own lease_ttl, or 0 if its role has none.
 func leaseTTL(t commands.Tenure, agent Agent) time.Duration {
 	return cmp.Or(t.ShortTTL, agent.LeaseTTL)
@@ -45,6 +47,9 @@ func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
 	if pause == 0 {
 		a.underWay = w.findUnderWay(ctx, a)
 		pause = a.awaitCall()
+	}
+	if pause == 0 && lane.Suspect(a.box.cursor(), last) {
+		pause = a.awaitOtherSuspect()
 	}
 	if pause > 0 {
 		a.box.yield(a.todo, time.Now().Add(pause))
@@ -82,13 +87,24 @@ func (w *Worker) awaitCrashes(a *attempt) time.Duration {
 	}
 
 	pause := max(w.FleetTTL-w.sinceTenure(a.box, epoch), 0)
-	delay := preview.Delay{For: preview.ForRetry, Until: time.Now().Add(pause), Why: "several nodes were lost while they worked on the seat's mail"}
+	delay := preview.Delay{For: preview.ForRetry, Until: time.Now().Add(pause), Why: whyCrashes}
 	if pause > 0 && a.noteWait(delay, pause) {
 		a.log.Warn(logAwaitsCrashes, "cut_off_at_epoch", epoch, "again_in", pause.Round(time.Second),
 			"do", "if this mail ends the nodes, give it up with `tenure inbox drop`; else nothing")
 	}
 
 	return pause
+}
+
+// awaitOtherSuspect returns 0 if the attempt is now the seat's only one on suspected mail, and otherwise when to look again. Mail that
+// ran beside the cause of the crashes would else do so each time, and be parked with it.
+func (a *attempt) awaitOtherSuspect() time.Duration {
+	if a.box.gate.suspect.CompareAndSwap(nil, a) {
+		return 0
+	}
+	a.noteWait(preview.Delay{For: preview.ForRetry, Until: time.Now().Add(time.Second), Why: whyCrashes}, time.Second)
+
+	return time.Second
 }
 
 // A mailWait keeps mail from its attempt because of an earlier tenure.

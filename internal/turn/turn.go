@@ -104,7 +104,7 @@ func (w *Worker) run(ctx context.Context, a *attempt) disposition {
 			begin = a.due.Resume
 		}
 		a.jobs = begin(a.turn)
-		defer func() { a.jobs.Close(a.recorded, a.err) }()
+		defer func() { a.jobs.Close(a.recorded, a.failure()) }()
 	}
 	w.work(w.startRecord(running, a.turn, a.box.m.Tenure.Owner), a)
 	flight.over(a.err)

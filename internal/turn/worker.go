@@ -285,6 +285,7 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 	if v := w.admit(ctx, a.box, w.readinessOf(a)); v != proceed {
 		return v
 	}
+	defer a.box.gate.suspect.CompareAndSwap(a, nil)
 	if v := w.takeUp(ctx, a); v != proceed {
 		return v
 	}

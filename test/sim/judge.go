@@ -114,7 +114,6 @@ type Judge struct {
 	mails         map[uint64]letter    // the same
 	conversations map[letter][]Deed    // their turns, by seat and conversation
 	calls         map[letter]time.Time
-	serving       []*serverCall
 	caps          map[string]*turnCap
 	concurrency   map[uint64]map[string]int // by revision and seat
 	adoptions     map[events.Incarnation][]adoption
@@ -214,7 +213,6 @@ func (j *Judge) Did(d Deed) {
 		j.tally.Reflections++
 	}
 	j.enter(d)
-	j.checkServerCalls(d)
 	j.checkOwnIDs(d)
 	for _, id := range d.Mails {
 		if l := (letter{d.Seat, id}); j.given[l].IsZero() {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/test/sim"
@@ -99,35 +98,11 @@ func TestJudgeOfConversations(t *testing.T) {
 	}
 }
 
-func TestJudgeOfShortLeases(t *testing.T) {
-	for name, story := range map[string]struct {
-		ttl          events.Millis // of the tenure that calls a server from second 22 to 42
-		nap, next    float64       // when its process woke, and when the successor begins a turn
-		conversation string        // of that turn
-		want         string        // in the first fault; "" for none
-	}{
-		"during the call":       {6000, 0, 30, "a", "while a server works"},
-		"after an old nap":      {6000, 3, 30, "a", "while a server works"},
-		"after a nap":           {6000, 21, 30, "a", ""},
-		"after the call":        {6000, 0, 42, "a", ""},
-		"another conversation":  {6000, 0, 30, "b", ""},
-		"with the fleet's TTL":  {0, 0, 40, "a", ""},
-		"above the fleet's TTL": {16_000, 0, 42, "a", "older nodes wait only"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			c := newCourt()
-			c.log(20, events.StreamFleet, events.LeaseClaimed{Lease: events.SeatLease("dev"), Epoch: 2, Owner: alpha, TTL: story.ttl})
-			c.Serving(sim.Deed{Seat: "dev", Epoch: 2, Owner: alpha, Mails: []string{"m0"}, Conversation: "a", At: c.at(22)}, 20*time.Second)
-			c.Napped(alpha, c.at(story.nap))
-			c.claim(story.next, 3, beta)
-			c.cursor(story.next, 3, beta, events.OpenMail{Seq: 1, Attempts: 2, Running: true})
-			c.Did(sim.Deed{
-				Seat: "dev", Epoch: 3, Owner: beta, Mails: []string{"m1"}, Seqs: []uint64{1}, Conversation: story.conversation, Start: true, At: c.at(story.next),
-			})
-			if faults := c.Look(); len(faults) > 0 != (story.want != "") || len(faults) > 0 && !strings.Contains(faults[0], story.want) {
-				t.Errorf("it found %q, want %q", faults, story.want)
-			}
-		})
+func TestJudgeRefusesALeaseAboveTheFleetsTTL(t *testing.T) {
+	c := newCourt()
+	c.log(20, events.StreamFleet, events.LeaseClaimed{Lease: events.SeatLease("dev"), Epoch: 2, Owner: alpha, TTL: 16_000})
+	if faults := c.Look(); len(faults) == 0 || !strings.Contains(faults[0], "older nodes wait only") {
+		t.Errorf("it found %q", faults)
 	}
 }
 

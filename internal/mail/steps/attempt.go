@@ -6,6 +6,7 @@ package steps
 import (
 	"context"
 	"encoding/json"
+	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -30,6 +31,7 @@ type Recorder struct {
 	due     bool // the next write takes them
 
 	collect func(events.TurnStep)
+	barred  atomic.Bool // see BarResume
 }
 
 // Collect returns a Recorder that stores nothing, and hands each step to add. Only Add and the waits may be used on it.
@@ -50,12 +52,24 @@ func From(ctx context.Context) *Recorder {
 
 // Add records a step, and numbers it.
 func (r *Recorder) Add(s events.TurnStep) {
-	switch {
-	case r == nil:
-	case r.w == nil:
+	if r == nil {
+		return
+	}
+	if s.Kind == events.StepAnswer && r.barred.Load() {
+		s.Final = true
+	}
+
+	if r.w == nil {
 		r.collect(s)
-	default:
+	} else {
 		r.w.add(r, s, events.PartSteps)
+	}
+}
+
+// BarResume keeps later attempts from going on from the rounds that follow. Each round says so itself, because a crash leaves no end.
+func (r *Recorder) BarResume() {
+	if r != nil {
+		r.barred.Store(true)
 	}
 }
 

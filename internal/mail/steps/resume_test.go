@@ -88,3 +88,19 @@ func TestCollectHandsOnStepsAndWaitsForNothing(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+// The second attempt has no end, as after a crash.
+func TestBarredRoundsAreNotResumedButInheritedOnesAre(t *testing.T) {
+	all := attemptsOf("answer:1 call | resumed:0/2 answer:error answer:1 call")
+	var written []events.TurnStep
+	r := steps.Collect(func(s events.TurnStep) { written = append(written, s) })
+	r.BarResume()
+	for _, s := range all[1].Steps {
+		r.Add(s)
+	}
+	all[1].Steps = written
+
+	if got := steps.Resume(all, "b").Steps; len(got) != 2 || got[1].Text != "0.2" {
+		t.Errorf("resumed from %+v", got)
+	}
+}

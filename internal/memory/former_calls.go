@@ -1,0 +1,79 @@
+package memory
+
+import (
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/projections/knowledge"
+)
+
+// This file hands a former holder's call on to later mail of its conversation (docs/design/turns.md). A customer who has heard
+// only that its outcome is unknown will ask for it again.
+
+// handOnFor bounds how long a call is handed on after its Wait.
+const handOnFor = time.Hour
+
+// formerCalls has the calls that this tenure has found under way. With each is the end of the first turn that knew all that will be
+// known of it, or zero. Mail that was written before then gets the call as an open one.
+type formerCalls map[events.RowID]time.Time
+
+// handsOn reports whether later mail may still get c. The caller holds mu.
+func (s *seat) handsOn(c knowledge.Called) bool {
+	_, found := s.former[c.ID()]
+	return found && time.Since(s.opened) < c.Wait.Duration()+handOnFor
+}
+
+// formerIn lists the calls that are handed on in a conversation. The caller holds mu.
+func (s *seat) formerIn(k *knowledge.Seat, conversation string) []knowledge.Called {
+	if len(s.former) == 0 || conversation == "" {
+		return nil
+	}
+
+	return slices.DeleteFunc(k.CallsIn(events.TurnToken(conversation), nil), func(c knowledge.Called) bool { return !s.handsOn(c) })
+}
+
+// handedOn returns the open calls that a turn gets from other mail. The caller holds mu.
+func (s *seat) handedOn(k *knowledge.Seat, t *turn.Turn) (calls []tool.Past) {
+	for _, c := range s.formerIn(k, t.Conversation()) {
+		told := s.former[c.ID()]
+		unaware := told.IsZero() || slices.ContainsFunc(t.Events, func(e runner.TriggerEvent) bool { return e.Time.Before(told) })
+		if !unaware || madeFor(c, t) || c.Outcome == events.CallRefused {
+			continue
+		}
+
+		p := tool.Past{Tool: c.Tool, At: c.Began, Outcome: c.Outcome, Same: c.Same, Mail: c.EventIDs}
+		if who := c.Row.Event.Row().Origin.Who; who == "" || slices.Contains(t.People(), who) { // another's erasure would not find the copy
+			p.Args, p.Value, p.Why = c.Args, c.Value, c.Why
+		}
+		calls = append(calls, p)
+	}
+
+	return calls
+}
+
+// noteTold notes which calls a turn that has replied could tell its conversation of. The caller holds mu.
+func (s *seat) noteTold(k *knowledge.Seat, t *turn.Turn) {
+	for _, c := range s.formerIn(k, t.Conversation()) {
+		i := slices.IndexFunc(t.Before, func(p tool.Past) bool { return p.Same == c.Same && p.At.Equal(c.Began) })
+		if i < 0 || !s.former[c.ID()].IsZero() {
+			continue
+		}
+
+		known := t.Before[i].Outcome != events.CallUnknown
+		switch {
+		case known && madeFor(c, t): // as if the call had merely been slow
+			delete(s.former, c.ID())
+		case known || !t.Early:
+			s.former[c.ID()] = time.Now()
+		}
+	}
+}
+
+// madeFor reports whether c was made for some of the turn's mail.
+func madeFor(c knowledge.Called, t *turn.Turn) bool {
+	return slices.ContainsFunc(t.Events, func(e runner.TriggerEvent) bool { return slices.Contains(c.EventIDs, e.ID) })
+}
