@@ -295,7 +295,7 @@ func TestOtherMailWithTheSameIDIsNotResumed(t *testing.T) {
 	})
 }
 
-// A former holder's turn breaks after its successor has completed the work.
+// A former holder's turn ends after its successor has completed the work.
 func TestFormerHolderKeepsOutOfTheHistory(t *testing.T) {
 	inShop(t, llm.ChatCompletions, "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
 		s.atMoment(6, func(n *nodetest.Node) {
@@ -305,7 +305,7 @@ func TestFormerHolderKeepsOutOfTheHistory(t *testing.T) {
 		s.write("m", "chat:ada", "c", "order:1")
 		s.Advance(40 * time.Second)
 		end, _ := s.attemptsAt("m")[0].End()
-		if read := textOf(s.say("next", "chat:ada", "c", "and?").Messages); end.Outcome != "broke" || !strings.Contains(read, "assistant: re: order:1") {
+		if read := textOf(s.say("next", "chat:ada", "c", "and?").Messages); end.Outcome != "fenced" || !strings.Contains(read, "assistant: re: order:1") {
 			t.Errorf("the former holder ended with %+v, and the next turn reads:\n%s", end, read)
 		}
 	})

@@ -138,7 +138,7 @@ func TestMailThatNoBudgetFitsIsParked(t *testing.T) {
 func TestOnlyCappedSeatsWaitForUsage(t *testing.T) {
 	document := strings.Replace(modelCompany("timezone: UTC", 2), "s0,", "s0, budget: {usd: {month: 5}},", 1)
 	spend(t, "a", document, takesRequests(2), func(t *testing.T, s *spenders) {
-		s.nodes["a"].Conn.Faults.Refuse(events.StreamUsage, ">", 3, events.ErrBusy)
+		s.nodes["a"].Conn.Faults.Refuse(events.StreamUsage, ">", 30, events.ErrBusy)
 		s.send("s0", "capped")
 		s.send("s1", "free")
 		s.Advance(time.Second)
