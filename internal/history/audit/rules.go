@@ -32,14 +32,22 @@ func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *r
 	}
 	name, call := events.SeatLease(e.Handle), fingerprint(e.Handle, e.WorkKey, tool.SameCall(s.Tool, s.Input))
 	_, repeats := a.approvals.free.get(call) // a later attempt gets the result again, without a call
-	mayRepeat := e.Attempt > 1 || s.Replayed
+
+	// Work that runs again after a decision has another key, and gets the results of its approved calls too.
+	inAnyWork := fingerprint(e.Handle, "", tool.SameCall(s.Tool, s.Input))
+	_, wasApproved := a.approvals.free.get(inAnyWork)
+	if s.Approved {
+		a.approvals.free.put(inAnyWork, true)
+	}
+
 	switch {
+	case s.Replayed && wasApproved:
 	case repeats || free(started, max(started, a.company.at(rec.At.Add(skew)))): // a turn follows each revision that comes during it
 		if !s.Approved && s.Outcome != string(events.CallFailed) { // one that failed is made anew
 			a.approvals.free.put(call, true)
 		}
-	case !s.Approved && s.Outcome == string(events.CallMade) && mayRepeat && free(1, started):
-		a.note(name, NoteEvidence, "the run %q has a result of %s without an approval; an attempt whose steps are lost may have got it before that was needed", e.Run, s.Tool)
+	case !s.Approved && s.Outcome == string(events.CallMade) && (s.Replayed || (e.Attempt > 1 && free(1, started))):
+		a.note(name, NoteEvidence, "the run %q has a result of %s without an approval; an attempt whose steps are lost may have got it with one, or before that was needed", e.Run, s.Tool)
 	default:
 		a.violation(name, RuleApproval, "the run %q called %s %s that revision %d requires", e.Run, s.Tool, objection(*a.company.read(started), e.Handle, r.requester, s, false), started)
 	}

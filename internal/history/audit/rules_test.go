@@ -72,6 +72,19 @@ func TestACallIsJudgedByTheRulesOfItsFeatureLevel(t *testing.T) {
 	}
 }
 
+// Every revision requires the approval. The steps of the attempt that had it are lost.
+func TestTheResultOfAnApprovedCallMayBeReplayed(t *testing.T) {
+	s := newShop()
+	s.revise()
+	step := refundStep(refundArgs, false)
+	step.Replayed = true
+	s.add(s.attempt("r", "m1", step))
+
+	if got := s.check(); len(got.Violations) != 0 || len(got.Notes) == 0 {
+		t.Errorf("the violations are %q, and the notes %q", got.Violations, got.Notes)
+	}
+}
+
 func TestARepeatAfterADecisionNeedsNoApproval(t *testing.T) {
 	for replayed, violations := range map[bool]int{true: 0, false: 1} {
 		s := newShop()
