@@ -158,7 +158,7 @@ func (j herJob) Receive(context.Context, uint64, events.Mail) (turn.DueJob, erro
 
 func (herJob) Any(string) bool               { return true }
 func (herJob) ID() string                    { return "job-1" }
-func (herJob) Calls() bool                   { return false }
+func (herJob) Calls() (_, _ bool)            { return false, false }
 func (herJob) Claim(context.Context) error   { return nil }
 func (herJob) Launch(context.Context) error  { return nil }
 func (j herJob) Erase(context.Context) error { j.stored.Store(true); return nil }

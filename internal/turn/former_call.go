@@ -77,7 +77,7 @@ func (a *attempt) awaitCall() time.Duration {
 	}
 
 	call := a.underWay[len(a.underWay)-1]
-	if a.willAct() {
+	if a.mustWait(call) {
 		pause := min(max(call.age/8, readAgain), maxLookAgain, max(time.Until(call.until), time.Millisecond))
 		a.noteAwaitedCall(pause)
 		return pause
@@ -89,13 +89,19 @@ func (a *attempt) awaitCall() time.Duration {
 	return 0
 }
 
-// willAct reports whether the attempt is known to need a call that acts, or could act where no call can be held up.
-func (a *attempt) willAct() bool {
+// mustWait reports whether the attempt could act where no call can be held up, is known to need a call that acts, or
+// would store an outcome as unknown that the call's holder may yet record.
+func (a *attempt) mustWait(call underWay) bool {
 	if a.agent.Acts || a.agent.Runner.Traits().OwnTools {
 		return true
 	}
+	if a.due != nil {
+		if makes, stores := a.due.Calls(); makes || (stores && !a.box.provenDead(call.Epoch)) {
+			return true
+		}
+	}
 
-	return (a.due != nil && a.due.Calls()) || a.box.gate.waitsFor(a.todo[0].seq) == preview.ForCall
+	return a.box.gate.waitsFor(a.todo[0].seq) == preview.ForCall
 }
 
 // noteAwaitedCall notes that the attempt's mail waits for the calls under way, and is looked at again after pause.

@@ -264,6 +264,16 @@ func TestJobWaitsForTheResultOfItsApprovedCall(t *testing.T) {
 	})
 }
 
+func TestJobGoesOnAtOnceIfItsNodeHasEnded(t *testing.T) {
+	atTill(t, ", approve: [shop__pay]", func(t *testing.T, s *till) {
+		order, _ := completed(t, s.Fleet, "order")
+		s.endFirst()
+		if took := s.Until(func() bool { return s.done(order.Next) }); took > time.Second || s.made() != "under way" {
+			t.Errorf("it went on after %v, with the calls %q", took, s.made())
+		}
+	})
+}
+
 // repliesUnknown has the order answered by a later tenure, while the call goes on.
 func (s *till) repliesUnknown() {
 	s.lapse()

@@ -59,8 +59,9 @@ type DueJob interface {
 	ID() string
 	// Trigger returns the mail that the agent resumes with, without its data. ok is false if a launch is due.
 	Trigger() (mail events.Mail, ok bool)
-	// Calls reports whether the resume is to make an approved call, or to store its outcome, which it does only once.
-	Calls() bool
+	// Calls reports whether the resume is to make an approved call, and whether it is to store the outcome of one that was
+	// begun before. It stores that only once.
+	Calls() (makes, stores bool)
 	// Claim ties the job to this message, so that copies are dropped while it waits.
 	Claim(ctx context.Context) error
 	// Resume returns the jobs' side of an attempt that resumes the job.

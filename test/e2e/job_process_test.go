@@ -42,7 +42,7 @@ func jobCompany(t *testing.T) (dir, file string) {
 	}
 	return dir, fileOf(t, "company.yaml", fmt.Sprintf(`company: {name: Acme}
 servers:
-  shop: {command: [%q, test-shop, %[2]q]}
+  shop: {command: [%q, test-shop, %[2]q], timeout: 20s}
 roles:
   - {handle: ada, kind: human}
   - handle: clerk

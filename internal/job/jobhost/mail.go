@@ -138,7 +138,9 @@ func (d *dueJob) Trigger() (events.Mail, bool) {
 }
 
 // Calls implements turn.DueJob.
-func (d *dueJob) Calls() bool { return d.j.Approved && (!d.j.Spent || d.j.Outcome == "") }
+func (d *dueJob) Calls() (makes, stores bool) {
+	return d.j.Approved && !d.j.Spent, d.j.Spent && d.j.Outcome == ""
+}
 
 // withScope returns j with the scope in which it resumes. Its work may have begun in a memory that was not divided yet.
 func (d *Deps) withScope(j job.Record) job.Record {
