@@ -208,9 +208,7 @@ func (s *seat) dropCalls(ctx context.Context, calls []knowledge.Called) error {
 		if slices.ContainsFunc(c.EventIDs, erased) { // after a crash, it may be the only sign that the turn was shared
 			continue
 		}
-		var handedOn bool
-		s.ask(func(*knowledge.Seat) { handedOn = s.handsOn(c) })
-		if _, is := s.unreturned(c); is || handedOn { // later turns of its conversation must not act yet, or not repeat it
+		if s.follow(c) { // later turns of its conversation must not act yet, or not repeat it
 			continue
 		}
 		if time.Since(c.Row.At) < broker.CompletionsStay && slices.ContainsFunc(c.EventIDs, open) {

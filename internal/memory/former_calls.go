@@ -2,6 +2,7 @@ package memory
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -27,6 +28,19 @@ func (s *seat) handsOn(c knowledge.Called) bool {
 	return found && time.Since(s.opened) < c.Wait.Duration()+handOnFor
 }
 
+// follow begins to hand c on if it may still be under way, and reports whether it is handed on.
+func (s *seat) follow(c knowledge.Called) (handedOn bool) {
+	_, unreturned := s.unreturned(c)
+	s.ask(func(*knowledge.Seat) {
+		if unreturned && !s.handsOn(c) {
+			s.former[c.ID()] = time.Time{}
+		}
+		handedOn = s.handsOn(c)
+	})
+
+	return handedOn
+}
+
 // formerIn lists the calls that are handed on in a conversation. The caller holds mu.
 func (s *seat) formerIn(k *knowledge.Seat, conversation string) []knowledge.Called {
 	if len(s.former) == 0 || conversation == "" {
@@ -46,7 +60,7 @@ func (s *seat) handedOn(k *knowledge.Seat, t *turn.Turn) (calls []tool.Past) {
 		}
 
 		p := tool.Past{Tool: c.Tool, At: c.Began, Outcome: c.Outcome, Same: c.Same, Mail: c.EventIDs}
-		if who := c.Row.Event.Row().Origin.Who; who == "" || slices.Contains(t.People(), who) { // another's erasure would not find the copy
+		if sameCustomer(c, t) { // another's erasure would not find the copy
 			p.Args, p.Value, p.Why = c.Args, c.Value, c.Why
 		}
 		calls = append(calls, p)
@@ -59,7 +73,9 @@ func (s *seat) handedOn(k *knowledge.Seat, t *turn.Turn) (calls []tool.Past) {
 func (s *seat) noteTold(k *knowledge.Seat, t *turn.Turn) {
 	for _, c := range s.formerIn(k, t.Conversation()) {
 		i := slices.IndexFunc(t.Before, func(p tool.Past) bool { return p.Same == c.Same && p.At.Equal(c.Began) })
-		if i < 0 || !s.former[c.ID()].IsZero() {
+		who := c.Row.Event.Row().Origin.Who
+		toAnother := who != "" && !slices.Contains(t.People(), who)
+		if i < 0 || toAnother || !s.former[c.ID()].IsZero() {
 			continue
 		}
 
@@ -71,6 +87,13 @@ func (s *seat) noteTold(k *knowledge.Seat, t *turn.Turn) {
 			s.former[c.ID()] = time.Now()
 		}
 	}
+}
+
+// sameCustomer reports whether c is known to be for the turn's only sender. A call names only the first sender of its turn, and
+// none if that turn was about a colleague's answer.
+func sameCustomer(c knowledge.Called, t *turn.Turn) bool {
+	oneSender := len(c.EventIDs) == 1 || strings.HasPrefix(t.Baggage.Scope, "sender:") // mail of two scopes never shares a turn
+	return oneSender && slices.Equal(t.People(), []string{c.Row.Event.Row().Origin.Who})
 }
 
 // madeFor reports whether c was made for some of the turn's mail.

@@ -78,14 +78,7 @@ func (m *Memories) Unreturned(ctx context.Context, tenure commands.Tenure, threa
 	s.ask(func(k *knowledge.Seat) { known = k.CallsIn(thread, mail) })
 	for _, c := range known {
 		epoch, unreturned := s.unreturned(c)
-		var handedOn bool
-		s.ask(func(*knowledge.Seat) {
-			if unreturned && !s.handsOn(c) {
-				s.former[c.ID()] = time.Time{}
-			}
-			handedOn = s.handsOn(c)
-		})
-		if c.Outcome != events.CallUnknown || (!unreturned && !handedOn) {
+		if !s.follow(c) || c.Outcome != events.CallUnknown {
 			continue
 		}
 

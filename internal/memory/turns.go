@@ -86,7 +86,7 @@ func (m *Memories) Record(ctx context.Context, tenure commands.Tenure, t turn.Tu
 	if s := m.of(t.Seat); s != nil {
 		s.ask(func(k *knowledge.Seat) {
 			calls = m.settled(k, t.Seat, c.EventIDs)
-			if len(c.Reply) > 0 {
+			if len(c.Reply) > 0 && c.Next == "" { // a turn that suspends has told nobody
 				s.noteTold(k, &t)
 			}
 			if r := s.runs.of(t.Run); r != nil {

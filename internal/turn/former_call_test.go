@@ -326,6 +326,22 @@ func TestMailAfterTheLateResultGetsIt(t *testing.T) {
 	}
 }
 
+// Nothing shows whose the call is, so no mail gets its result. A turn that waits for a person has told the conversation nothing.
+func TestMailWithoutASenderGetsNoResultOfAnotherMail(t *testing.T) {
+	atTillIn(t, "otto", withKey, func(t *testing.T, s *till) {
+		s.repliesUnknown()
+		close(s.paid)
+		for _, id := range []string{"again", "again-2"} {
+			s.Advance(time.Second)
+			sayIn(t, s.Fleet, "otto", id)
+			s.Until(func() bool { return s.done(id) })
+			if c, _ := completed(t, s.Fleet, id); c.Next == "" || s.made() != "returned" {
+				t.Errorf("replied %s to %s, with the calls %q", c.Reply, id, s.made())
+			}
+		}
+	})
+}
+
 func TestPersonIsAskedIfLaterMailRepeatsACallWithoutAResult(t *testing.T) {
 	atTill(t, "", func(t *testing.T, s *till) {
 		s.takeOver()

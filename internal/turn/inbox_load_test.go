@@ -274,6 +274,9 @@ func sayIn(t *testing.T, f *seattest.Fleet, conversation, id string) {
 	m := events.Mail{
 		Handle: "dev", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Conversation: conversation, Time: time.Now(), Data: json.RawMessage(`{}`),
 	}
+	if conversation == "ines" { // other conversations have no sender
+		m.Sender = "chat:ines"
+	}
 	if strings.HasPrefix(conversation, "web:") {
 		m.Sender = conversation
 		m.Baggage.ReplyTo = conversation
