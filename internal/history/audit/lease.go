@@ -128,6 +128,8 @@ func (a *Auditor) entitled(l *lease, e events.LeaseClaimed) {
 	}
 	a.lastSeen(l, e)
 	switch {
+	case over.Ended != 0 && s.Status == aggregates.LeaseFenced:
+		a.violation(e.Lease, RuleClaim, "epoch %d took a fenced lease over before it had lapsed", e.Epoch)
 	case over.Ended != 0:
 		a.restsOnEnd(e, s.Owner, over.Ended)
 	case over.Local && (s.Local == "" || s.Local != e.Local):

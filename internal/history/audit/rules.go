@@ -17,8 +17,8 @@ func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *r
 	if started == 0 || !mayHaveReached(s) || !approval.Possible(approval.Entry(s.Tool)) {
 		return
 	}
-	// free reports whether one of some revisions may have let the call pass.
-	free := func(from, to uint64) bool {
+	// allowed reports whether one of some revisions may have let a call pass.
+	allowed := func(s events.TurnStep, from, to uint64) bool {
 		for number := from; number <= to; number++ {
 			c := a.company.read(number)
 			if c == nil || objection(*c, e.Handle, r.requester, s, false) == "" {
@@ -40,13 +40,19 @@ func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *r
 		a.approvals.free.put(inAnyWork, true)
 	}
 
+	withApproval := s
+	withApproval.Approved = true
+	mayHaveHad := func() bool {
+		return (s.Replayed && allowed(withApproval, 1, started)) || ((s.Replayed || e.Attempt > 1) && allowed(s, 1, started))
+	}
+
 	switch {
 	case s.Replayed && wasApproved:
-	case repeats || free(started, max(started, a.company.at(rec.At.Add(skew)))): // a turn follows each revision that comes during it
+	case repeats || allowed(s, started, max(started, a.company.at(rec.At.Add(skew)))): // a turn follows each revision that comes during it
 		if !s.Approved && s.Outcome != string(events.CallFailed) { // one that failed is made anew
 			a.approvals.free.put(call, true)
 		}
-	case !s.Approved && s.Outcome == string(events.CallMade) && (s.Replayed || (e.Attempt > 1 && free(1, started))):
+	case !s.Approved && s.Outcome == string(events.CallMade) && mayHaveHad():
 		a.note(name, NoteEvidence, "the run %q has a result of %s without an approval; an attempt whose steps are lost may have got it with one, or before that was needed", e.Run, s.Tool)
 	default:
 		a.violation(name, RuleApproval, "the run %q called %s %s that revision %d requires", e.Run, s.Tool, objection(*a.company.read(started), e.Handle, r.requester, s, false), started)
