@@ -55,13 +55,15 @@ func (w Wording) denies(call Shape, of string) bool {
 // IfDenied returns what a denial of call would show. open is that of its Match, and closed has the work's other calls. It
 // returns nil if the run has repeated all open calls already, so that call can be none of them.
 func (w Wording) IfDenied(call Past, open, closed []Past) *Denial {
-	candidates := slices.DeleteFunc(slices.Clone(open), func(p Past) bool { return p.lent })
+	isLent := func(p Past) bool { return p.lent }
+	candidates := slices.DeleteFunc(slices.Clone(open), isLent)
 	if len(candidates) == 0 {
 		return nil
 	}
 
 	d := Denial{Tool: call.Tool, Call: shapeOf(call)}
-	d.Loose = w.loosened(d.Call, shapesOf(candidates), shapesOf(callsOf(call.Tool, closed)))
+	closed = slices.DeleteFunc(callsOf(call.Tool, closed), isLent)
+	d.Loose = w.loosened(d.Call, shapesOf(open), shapesOf(closed)) // the person was shown the lent ones too
 	if p, certain := append(slices.Clip(w), d).original(d.Call, candidates); certain {
 		d.Of = p.Same
 		d.Confirms = !p.hasResult()
