@@ -54,6 +54,8 @@ type ConnectConfig struct {
 	// Loaded, unless nil, is what Certificates.Load has returned. The files are then not read anew.
 	Loaded *tls.Config `json:"-"`
 	Log    *slog.Logger
+
+	onlyURLs bool // the addresses that servers advertise do not get the credentials
 }
 
 // Conn is one connection to a broker. It reconnects for ever and keeps no
@@ -184,6 +186,9 @@ func (c *Conn) options(cfg ConnectConfig) (string, []nats.Option, error) {
 			c.wakes.missed()
 		}),
 		nats.ClosedHandler(func(*nats.Conn) { close(c.closed) }),
+	}
+	if cfg.onlyURLs {
+		opts = append(opts, nats.IgnoreDiscoveredServers())
 	}
 	if cfg.Credentials != "" {
 		opts = append(opts, nats.UserCredentials(cfg.Credentials))

@@ -16,6 +16,7 @@ func endedSubject(prefix string) string { return prefix + ".ops._ended" }
 func TellEnd(ctx context.Context, cfg ConnectConfig, secret string) error {
 	subject := endedSubject(cfg.Prefix)
 	cfg.Prefix = "" // any server will do
+	cfg.onlyURLs = true
 	c, err := Connect(ctx, cfg)
 	if err != nil {
 		return err
