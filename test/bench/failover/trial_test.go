@@ -87,8 +87,8 @@ func TestChatsSurviveFaults(t *testing.T) {
 		}
 		messages, calls = messages+c.sent, calls+len(paid)
 	}
-	// A call is lost if its node dies between recording and making it. That is rare.
-	if t.Logf("%d messages, %d calls; epochs: %v", messages, calls, epochs(t, f)); calls < messages*9/10 || calls == 0 {
+	// The model makes no new call while its chat has an interrupted one, which lasts for the fleet's TTL after each fault.
+	if t.Logf("%d messages, %d calls; epochs: %v", messages, calls, epochs(t, f)); calls < messages*2/3 || calls == 0 {
 		t.Error("too few calls were made")
 	}
 	audit := exec.Command(*program, "audit", "--addr", f.machines[0].ip+apiPort, "--token-file", "token")
