@@ -179,6 +179,41 @@ func TestNoQuestionShowsACallForAnotherCustomer(t *testing.T) {
 	})
 }
 
+// Each mail's node dies during a payment, and both then ask for the same call.
+func TestAProgramRunsAgainAlthoughAnotherJobHasItsCall(t *testing.T) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		var tried atomic.Int64
+		r.tools = []tool.Tool{tool.New("pay", "Pays.", true, func(ctx context.Context, _ tool.Call, _ instalment) (any, error) {
+			tried.Add(1)
+			<-ctx.Done()
+
+			return nil, ctx.Err()
+		})}
+		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
+			if req.Attempt == 1 {
+				return makeCall(ctx, calls, fmt.Sprintf(`pay {"part":%q}`, req.Events[0].ID))
+			}
+
+			return makeCall(ctx, calls, `pay {"part":"rest"}`)
+		})
+
+		r.takeOver()
+		var id string
+		for i, mail := range []string{"q1", "q2"} {
+			r.ask(mail)
+			r.until("the payment is under way", func() bool { return tried.Load() > int64(i) })
+			r.takeOver()
+			id = r.jobAfter(mail)
+		}
+
+		r.must(r.decide(id, job.Deny))
+		r.completion(job.FinishedID(id))
+		if got := r.lastTurn(); got.Events[0].ID != "q2" || tried.Load() != 2 {
+			r.t.Errorf("after %d tries, the program has read %s", tried.Load(), got.Events[0].ID)
+		}
+	})
+}
+
 func TestAProgramThatListsItsToolsReadsTheDecision(t *testing.T) {
 	lists := func(_ runner.Request, calls runner.Calls) { calls.ListedTools() }
 	withCrashedProgram(t, lists, func(r *rig, id string, _ *atomic.Int64) {

@@ -126,7 +126,13 @@ func (a *attempt) askApproval(t tool.Tool) tool.Tool {
 		if _, err := a.request(ctx, t.Name, "args", string(args), j); err != nil {
 			return nil, err
 		}
-		if a.doubt = turn.DoubtOf(ctx); a.doubt.Only {
+
+		// That another job waits for the same call is nothing that the agent's author has asked for either.
+		a.doubt = turn.DoubtOf(ctx)
+		if now, role, _ := a.inForce(); len(a.doubt.Open) > 0 && verdict.Then == "" && !approval.Needed(now, role, t.Name, raw) {
+			a.doubt.Only = true
+		}
+		if a.doubt.Only {
 			verdict.Reason = "it may repeat an earlier call"
 		}
 		if a.joins {
