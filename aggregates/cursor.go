@@ -213,13 +213,13 @@ func DecideCursor(handle string, box events.Mailbox, s Cursor, cmd CursorCommand
 		body.Open = freed(body.Open, func(run string) bool { return !slices.Contains(cmd.Live, run) })
 		return []events.Event{events.CursorOpened{CursorBody: body}}, nil
 	case AttemptMail:
-		body.Mail = cmd.Mail
+		body.Mail = mailAfter(body, cmd.Mail, seenBy(cmd))
 		return decideAttempt(body, cmd, limit)
 	case SettleMail:
-		body.Mail = cmd.Mail
+		body.Mail = mailAfter(body, cmd.Mail, seenBy(cmd))
 		return decideSettle(body, cmd, len(s.Ahead) > 0, limit)
 	case HoldMail:
-		body.Mail = cmd.Mail
+		body.Mail = mailAfter(body, cmd.Mail, seenBy(cmd))
 		return decideHold(body, cmd, limit)
 	case RetireMail:
 		return decideRetire(body, cmd)

@@ -41,7 +41,8 @@ func decideAdvance(body events.CursorBody, cmd AdvanceMail, ahead bool) ([]event
 		seen = append(seen, slices.DeleteFunc(seenBy(step), func(seq uint64) bool { return seq <= read })...)
 	}
 	a := advance{CursorBody: see(body, seen, nil), gone: map[uint64]bool{}}
-	a.Mail, a.changed = cmd.Mail, ahead || a.Read != read
+	a.Mail = mailAfter(body, cmd.Mail, seen)
+	a.changed = ahead || a.Read != read
 	for _, step := range steps {
 		if err := a.apply(step); err != nil {
 			return nil, err
@@ -73,6 +74,16 @@ func seenBy(step CursorCommand) []uint64 {
 		return slices.Clone(step.Seqs)
 	}
 	return nil
+}
+
+// mailAfter returns the identity of MAIL for a cursor that sees some positions. offered counts only if the cursor reads on,
+// because a write that landed late may have taken it past a marker of which the command does not know.
+func mailAfter(body events.CursorBody, offered events.StreamIdentity, seen []uint64) events.StreamIdentity {
+	if slices.ContainsFunc(seen, func(seq uint64) bool { return seq > body.Read }) {
+		return offered
+	}
+
+	return body.Mail
 }
 
 // advance is a cursor between the steps of an AdvanceMail. It owns its Open.
