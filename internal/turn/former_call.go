@@ -126,6 +126,19 @@ func (a *attempt) tellUnderWay() {
 	}
 }
 
+// dropKnownToJob leaves out the calls that the memory hands on although the resumed work has had them. Its job knows what
+// people have decided about them since.
+func (t *Turn) dropKnownToJob() {
+	if t.Resume == nil {
+		return
+	}
+
+	t.Before = slices.DeleteFunc(t.Before, func(p tool.Past) bool {
+		same := func(q tool.Past) bool { return q.Tool == p.Tool && q.At.Equal(p.At) }
+		return !p.Approved && slices.ContainsFunc(t.Resume.Calls, same)
+	})
+}
+
 // acts reports whether a call could repeat the effect of an outside call, or have a colleague or a job do so. A person who
 // takes a conversation is shown its unfinished calls, so a customer need not wait for her.
 func acts(t tool.Tool, suspends bool) bool {

@@ -178,6 +178,7 @@ func (w *Worker) wasFenced(ctx context.Context, a *attempt, epoch uint64) bool {
 		earlier, err = w.Records.Reader.Work(ctx, a.box.seat(), a.todo[0].mail.Conversation, WorkKey(idsOf(a.todo)))
 		return err
 	})
+
 	return err == nil && slices.ContainsFunc(earlier, func(e steps.Attempt) bool {
 		end, _ := e.End()
 		return e.Epoch == epoch && end.Outcome == string(EndFenced)

@@ -274,6 +274,7 @@ func (w *Worker) callsOf(a *attempt, t *Turn, before []tool.Past) (*fencedCalls,
 // invoke runs the agent. If it asks a seat or for a job, the reply says so, whatever the agent does afterwards.
 func (w *Worker) invoke(ctx context.Context, a *attempt) (reply runner.Reply, err error) {
 	t := a.turn
+	t.dropKnownToJob()
 	taken := w.resume(ctx, a)
 	req := t.request(taken)
 	fenced, err := w.callsOf(a, t, t.repeatable(taken))

@@ -136,6 +136,7 @@ func (m *Meter) follow(ctx context.Context) error {
 		start = m.firstView(ctx, c, info.CreatedAt)
 	}
 	m.update(func(v *view) { *v, m.restart = start, cancel })
+
 	return usage.Follow(ctx, start.position+1, nil, m.apply)
 }
 
