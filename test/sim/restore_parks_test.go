@@ -48,7 +48,8 @@ func playParkingRestores(t *testing.T, seed uint64) int {
 	w.restoreAlone(file)
 
 	w.orderAnew("last")
-	w.f.Advance(2 * time.Minute)
+	w.pass(time.Minute) // its conversation may have an interrupted call, and then a person decides
+	w.f.Advance(time.Minute)
 	w.backup() // for its audit
 	if !w.judge.WasMade("shop__order", "last") {
 		t.Error("the restored fleet made no new order")
