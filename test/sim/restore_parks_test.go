@@ -48,8 +48,9 @@ func playParkingRestores(t *testing.T, seed uint64) int {
 	w.restoreAlone(file)
 
 	w.orderAnew("last")
-	w.pass(time.Minute) // its conversation may have an interrupted call, and then a person decides
-	w.f.Advance(time.Minute)
+	for range 12 { // its conversation may have an interrupted call, and then a person decides
+		w.pass(10 * time.Second)
+	}
 	w.backup() // for its audit
 	if !w.judge.WasMade("shop__order", "last") {
 		t.Error("the restored fleet made no new order")
