@@ -71,15 +71,22 @@ func (s *seat) handedOn(k *knowledge.Seat, t *turn.Turn) (calls []tool.Past) {
 
 // noteTold notes which calls a turn that has replied could tell its conversation of. The caller holds mu.
 func (s *seat) noteTold(k *knowledge.Seat, t *turn.Turn) {
+	knew := t.Before
+	mail := t.Events
+	if t.Resume != nil { // its job has kept what the turn that suspended was told
+		knew = slices.Concat(knew, t.Resume.Calls)
+		mail = slices.Concat(mail, t.Resume.Events)
+	}
+
 	for _, c := range s.formerIn(k, t.Conversation()) {
-		i := slices.IndexFunc(t.Before, func(p tool.Past) bool { return p.Same == c.Same && p.At.Equal(c.Began) })
+		i := slices.IndexFunc(knew, func(p tool.Past) bool { return p.Tool == c.Tool && p.At.Equal(c.Began) })
 		who := c.Row.Event.Row().Origin.Who
-		toAnother := who != "" && !slices.Contains(t.People(), who)
+		toAnother := who != "" && !slices.ContainsFunc(mail, func(e runner.TriggerEvent) bool { return e.Sender == who })
 		if i < 0 || toAnother || !s.former[c.ID()].IsZero() {
 			continue
 		}
 
-		known := t.Before[i].Outcome != events.CallUnknown
+		known := knew[i].Outcome != events.CallUnknown
 		switch {
 		case known && madeFor(c, t): // as if the call had merely been slow
 			delete(s.former, c.ID())

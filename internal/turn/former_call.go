@@ -135,7 +135,9 @@ func (t *Turn) dropKnownToJob() {
 
 	t.Before = slices.DeleteFunc(t.Before, func(p tool.Past) bool {
 		same := func(q tool.Past) bool { return q.Tool == p.Tool && q.At.Equal(p.At) }
-		return !p.Approved && slices.ContainsFunc(t.Resume.Calls, same)
+		i := slices.IndexFunc(t.Resume.Calls, same)
+
+		return i >= 0 && !p.Approved && t.Resume.Calls[i].Outcome == p.Outcome // else the result has come since
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
@@ -344,7 +345,7 @@ func TestMailWithoutASenderGetsNoResultOfAnotherMail(t *testing.T) {
 
 func TestPersonIsAskedIfLaterMailRepeatsACallWithoutAResult(t *testing.T) {
 	atTill(t, "", func(t *testing.T, s *till) {
-		s.takeOver()
+		b := s.takeOver()
 		s.want("row unknown ", 2, "cut")
 		sayIn(t, s.Fleet, "ines", "again")
 		s.Advance(payTimeout - 10*time.Second)
@@ -357,6 +358,17 @@ func TestPersonIsAskedIfLaterMailRepeatsACallWithoutAResult(t *testing.T) {
 		if !strings.Contains(string(record), "the turn acts after that") || strings.Contains(string(record), "no longer holds") {
 			t.Errorf("the record is %s", record)
 		}
+
+		// The reply after the decision is final, so her next order is new work.
+		c, _ := completed(t, s.Fleet, "again")
+		denial := operation.DecideJob{ID: strings.TrimSuffix(c.Next, ".finished"), Verb: "deny", Admin: true}
+		if _, err := b.Up().Operator().Operate(t.Context(), operation.Act{Actor: "ann", Reason: "it was made"}, denial); err != nil {
+			t.Fatal(err)
+		}
+		s.Until(func() bool { return s.done(c.Next) })
+		s.Advance(time.Second)
+		sayIn(t, s.Fleet, "ines", "again-2")
+		s.Until(func() bool { return s.made() == "cut, under way" })
 	})
 }
 
