@@ -90,7 +90,7 @@ func (s *seat) noteTold(k *knowledge.Seat, t *turn.Turn) {
 		switch {
 		case known && madeFor(c, t): // as if the call had merely been slow
 			delete(s.former, c.ID())
-		case known || !t.Early:
+		case known || t.UnderWayUntil.IsZero():
 			s.former[c.ID()] = time.Now()
 		}
 	}

@@ -46,6 +46,7 @@ type fencedCalls struct {
 	jobs      JobAttempt // nil: nothing is attested
 	log       *slog.Logger
 	mayNotAct bool // a former holder's call may be under way
+	noResult  bool // no result of it will be recorded, so waiting cannot spare a person the question about a repeat
 	// unlessTaken, if not nil, guards the record of a call's beginning.
 	unlessTaken func(ctx context.Context, begin func() error) error
 
@@ -95,7 +96,8 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	if verdict.Then == company.Deny || (verdict.Then != "" && !suspends) {
 		return c.deny(ctx, t, name, args, verdict)
 	}
-	if suspends && c.mayNotAct && acts(t, true) {
+	asksNow := c.noResult && len(DoubtOf(ctx).Open) > 0 // an approved call waits all the same
+	if suspends && c.mayNotAct && acts(t, true) && !asksNow {
 		return nil, c.awaitFormer()
 	}
 	if !found || !recorded(t, verdict) || c.memory == nil || suspends {

@@ -115,11 +115,11 @@ func (a *attempt) noteAwaitedCall(pause time.Duration) {
 
 // tellUnderWay says in the turn's earlier calls which of them may still take effect, and until when.
 func (a *attempt) tellUnderWay() {
-	a.turn.Early = len(a.underWay) > 0
 	for _, call := range a.underWay {
+		a.turn.UnderWayUntil = call.until.Add(time.Second - 1).UTC().Truncate(time.Second)
 		for i, p := range a.turn.Before {
 			if p.Outcome == events.CallUnknown && p.Tool == call.Tool && p.At.Equal(call.Began) {
-				until := call.until.Add(time.Second - 1).UTC().Format(time.RFC3339)
+				until := a.turn.UnderWayUntil.Format(time.RFC3339)
 				a.turn.Before[i].Why = "it may still be under way until " + until + ", so a check before then may miss it"
 			}
 		}

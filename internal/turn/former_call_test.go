@@ -87,13 +87,15 @@ func TestConversationGoesOnWhileItsCallMayBeUnderWay(t *testing.T) {
 }
 
 // endFirst kills the first node, whose witness then tells another.
-func (s *till) endFirst() {
+func (s *till) endFirst() *nodetest.Node {
 	b := s.boot("b")
 	s.Advance(10 * time.Second)
 	s.first.Kill()
 	if err := b.Up().Host().Ended(s.t.Context(), "the secret of a"); err != nil {
 		s.t.Fatal(err)
 	}
+
+	return b
 }
 
 func TestModelRepliesAtOnceIfItsNodeHasEnded(t *testing.T) {
@@ -272,6 +274,26 @@ func TestJobGoesOnAtOnceIfItsNodeHasEnded(t *testing.T) {
 		if took := s.Until(func() bool { return s.done(order.Next) }); took > time.Second || s.made() != "under way" {
 			t.Errorf("it went on after %v, with the calls %q", took, s.made())
 		}
+	})
+}
+
+func TestPersonIsAskedAtOnceIfTheCallsNodeHasEnded(t *testing.T) {
+	atTill(t, "", func(t *testing.T, s *till) {
+		s.insists()
+		b := s.endFirst()
+		if took := s.Until(func() bool { return s.done("order") }); took > time.Second {
+			t.Errorf("the question came after %v", took)
+		}
+		if jobs, _ := json.Marshal(s.History(events.StreamMemories)); !strings.Contains(string(jobs), "can still take effect until") {
+			t.Errorf("nobody is warned: %s", jobs)
+		}
+
+		s.approve(b)
+		s.Advance(payTimeout - 10*time.Second)
+		if s.made() != "under way" && s.made() != "cut" {
+			t.Errorf("the calls are %q before the wait is over", s.made())
+		}
+		s.Until(func() bool { return strings.Contains(s.made(), ", under way") })
 	})
 }
 

@@ -59,8 +59,8 @@ type Turn struct {
 	Wording tool.Wording
 	// ListedTools says that its program has asked for the tools, and so has a model that reads a job's result.
 	ListedTools bool
-	// Early says that it began while a former holder's call may have been under way.
-	Early bool
+	// UnderWayUntil is until when a former holder's call could take effect as the turn began, or zero if none could.
+	UnderWayUntil time.Time
 	// AlsoAnswered has the second keys of the chat messages that its reply answers too (K2).
 	AlsoAnswered []string
 

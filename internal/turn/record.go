@@ -109,7 +109,7 @@ func (w *Worker) startRecord(ctx context.Context, t *Turn, owner events.Incarnat
 		Others: slices.DeleteFunc(t.People(), func(p string) bool { return p == t.Events[0].Sender }), Chains: t.chains(),
 	}, alone)
 	recorder.Add(events.TurnStep{Kind: events.StepStarted, At: t.Began, Revision: revision, Requester: t.Baggage.Requester, Program: t.About != nil})
-	if t.Early { // the next attempt may act, so it must not go on from what this one reads
+	if !t.UnderWayUntil.IsZero() { // the next attempt may act, so it must not go on from what this one reads
 		recorder.BarResume()
 	}
 	if t.About != nil {

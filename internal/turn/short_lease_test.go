@@ -73,7 +73,7 @@ func atTillIn(t *testing.T, conversation, keys string, test func(*testing.T, *ti
 				s.Until(func() bool { return len(s.first.Held()) == 1 })
 				sayIn(t, s.Fleet, conversation, "order")
 				if strings.Contains(keys, "approve") {
-					s.approve()
+					s.approve(s.first)
 				}
 				s.Until(func() bool { return s.made() == "under way" })
 				test(t, s)
@@ -116,11 +116,11 @@ func (s *till) boot(id string) *nodetest.Node {
 }
 
 // approve lets the order's call be made.
-func (s *till) approve() {
+func (s *till) approve(n *nodetest.Node) {
 	s.Until(func() bool { return s.done("order") })
 	c, _ := completed(s.t, s.Fleet, "order")
 	decision := operation.DecideJob{ID: strings.TrimSuffix(c.Next, ".finished"), Verb: "approve", Admin: true}
-	if _, err := s.first.Up().Operator().Operate(s.t.Context(), operation.Act{Actor: "ann", Reason: "it is due"}, decision); err != nil {
+	if _, err := n.Up().Operator().Operate(s.t.Context(), operation.Act{Actor: "ann", Reason: "it is due"}, decision); err != nil {
 		s.t.Fatal(err)
 	}
 }
