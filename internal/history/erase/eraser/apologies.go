@@ -38,7 +38,7 @@ func (s *scan) apologizeAgain(ctx context.Context, state erasure.State) error {
 	if state.Kind != events.EraseSender || state.Done() {
 		return nil
 	}
-	if err := s.search(ctx, stored); err != nil {
+	if err := s.search(ctx, known); err != nil {
 		return err
 	}
 
