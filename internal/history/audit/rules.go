@@ -43,7 +43,8 @@ func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *r
 	withApproval := s
 	withApproval.Approved = true
 	mayHaveHad := func() bool {
-		return (s.Replayed && allowed(withApproval, 1, started)) || ((s.Replayed || e.Attempt > 1) && allowed(s, 1, started))
+		mayRepeat := s.Replayed || e.Attempt > 1
+		return (s.Replayed && allowed(withApproval, 1, started)) || (mayRepeat && allowed(s, 1, started))
 	}
 
 	switch {
