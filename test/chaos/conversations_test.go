@@ -108,7 +108,7 @@ func (d *desk) document(t *testing.T, concurrency int) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := fmt.Sprintf("company: {name: Acme}\nservers: {witness: {url: %q}}\nroles:\n", d.witnessURL)
+	text := fmt.Sprintf("company: {name: Acme}\nservers: {witness: {url: %q, timeout: 10s}}\nroles:\n", d.witnessURL)
 	for _, seat := range []string{"pooled", "multiplexed"} {
 		text += fmt.Sprintf("  - {handle: %s, concurrency: %d, servers: [witness], when_broken: again, runner: {exec: [%q, %s], keep_alive: 5m, multiplex: %t}}\n",
 			seat, concurrency, self, clerkArg, seat == "multiplexed")
