@@ -44,7 +44,7 @@ func (s Store) Accept(found Findings, now time.Time) error {
 		}
 	}
 
-	if err := writeJSON(s.in(acceptedFile), Record{At: now, What: found.String()}); err != nil {
+	if err := durable.WriteJSON(s.in(acceptedFile), Record{At: now, What: found.String()}); err != nil {
 		return err
 	}
 

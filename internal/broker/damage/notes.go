@@ -28,7 +28,7 @@ const (
 )
 
 // Note makes the next Check return these findings.
-func (s Store) Note(found Findings) error { return writeJSON(s.file(damagedFile), found) }
+func (s Store) Note(found Findings) error { return durable.WriteJSON(s.file(damagedFile), found) }
 
 func (s Store) noted() (found Findings, _ error) {
 	raw, err := os.ReadFile(s.file(damagedFile))
@@ -82,7 +82,7 @@ func (s Store) SetAside(r Record) error {
 		return err
 	}
 
-	return writeJSON(s.MendedFile(), r) // this flushes the renaming too
+	return durable.WriteJSON(s.MendedFile(), r) // this flushes the renaming too
 }
 
 // HasAside reports whether files that were set aside are still there.
@@ -103,13 +103,9 @@ func (s Store) Mended() (_ Record, ever bool) { return readNote(s.MendedFile()) 
 // Accepted says when an operator last accepted a loss.
 func (s Store) Accepted() (_ Record, ever bool) { return readNote(s.in(acceptedFile)) }
 
-func readNote(file string) (r Record, ok bool) {
-	raw, err := os.ReadFile(file)
-	if err != nil || json.Unmarshal(raw, &r) != nil {
-		return Record{}, false
-	}
-
-	return r, true
+func readNote(file string) (_ Record, ok bool) {
+	r, err := durable.ReadJSON[Record](file)
+	return r, err == nil
 }
 
 // Size returns how many bytes the blocks of the store have.
@@ -121,15 +117,6 @@ func (s Store) Size() (total int64) {
 	}
 
 	return total
-}
-
-func writeJSON(file string, value any) error {
-	raw, err := json.Marshal(value)
-	if err != nil {
-		return err
-	}
-
-	return durable.WriteFile(file, raw)
 }
 
 // remove removes a file, if it exists, so that a loss of power does not bring it back.

@@ -71,7 +71,7 @@ func (s Store) Seal(ctx context.Context) error {
 		return err
 	}
 
-	return writeJSON(s.file(sealFile), seal{Files: files, CRC: crc32.Checksum(files, castagnoli)})
+	return durable.WriteJSON(s.file(sealFile), seal{Files: files, CRC: crc32.Checksum(files, castagnoli)})
 }
 
 // Unseal removes the seal for good.

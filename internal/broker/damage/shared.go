@@ -2,11 +2,11 @@ package damage
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"os"
 	"path"
 	"slices"
+
+	"github.com/seat-tenure/tenure/internal/lib/durable"
 )
 
 // sharedFile has the findings that every server of the cluster has made, until the next start. It lies among NATS's files.
@@ -45,15 +45,13 @@ func (s Store) Has(ctx context.Context, other Finding) (bool, error) {
 }
 
 // Share notes that every server has made a finding, so that Scrub passes over it. Calls must not overlap.
-func (s Store) Share(f Finding) error { return writeJSON(s.file(sharedFile), append(s.Shared(), f)) }
+func (s Store) Share(f Finding) error {
+	return durable.WriteJSON(s.file(sharedFile), append(s.Shared(), f))
+}
 
 // Shared returns what Share has noted. If the note cannot be read, the servers are asked again.
-func (s Store) Shared() (shared Findings) {
-	raw, err := os.ReadFile(s.file(sharedFile))
-	if err != nil || json.Unmarshal(raw, &shared) != nil {
-		return nil
-	}
-
+func (s Store) Shared() Findings {
+	shared, _ := durable.ReadJSON[Findings](s.file(sharedFile))
 	return shared
 }
 

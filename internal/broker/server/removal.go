@@ -2,11 +2,9 @@ package server
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -27,22 +25,13 @@ var ErrRemoved = errors.New("this server was removed from its cluster")
 var errRemoved = fmt.Errorf("%w, and its files are from before that; disable its service, or start it with an empty data_dir to add it again", ErrRemoved)
 
 // readRoll returns nil if there is no roll that it can read. The other servers then tell theirs.
-func readRoll(storeDir string) (roll vitals.Roll) {
-	raw, err := os.ReadFile(filepath.Join(storeDir, rollFile))
-	if err != nil || json.Unmarshal(raw, &roll) != nil {
-		return nil
-	}
-
+func readRoll(storeDir string) vitals.Roll {
+	roll, _ := durable.ReadJSON[vitals.Roll](filepath.Join(storeDir, rollFile))
 	return roll
 }
 
 func writeRoll(storeDir string, roll vitals.Roll) error {
-	raw, err := json.Marshal(roll)
-	if err != nil {
-		return err
-	}
-
-	return durable.WriteFile(filepath.Join(storeDir, rollFile), raw)
+	return durable.WriteJSON(filepath.Join(storeDir, rollFile), roll)
 }
 
 // enroll notes when the server has joined, once for its directory: NATS empties the store of a server that learns of its

@@ -63,7 +63,7 @@ func (t *taker) take() {
 		t.copy(says.Digest)
 	}
 
-	if t.state != t.stored && storeJSON(filepath.Join(t.dir, fileNames[CheckpointStateFile]), t.state) == nil {
+	if t.state != t.stored && durable.WriteJSON(filepath.Join(t.dir, fileNames[CheckpointStateFile]), t.state) == nil {
 		t.stored = t.state
 	}
 }

@@ -115,7 +115,7 @@ func keep(ctx context.Context, dir string) int {
 		k.releaseCache()
 	}
 
-	if storeJSON(filepath.Join(dir, statusFile), status) != nil {
+	if durable.WriteJSON(filepath.Join(dir, statusFile), status) != nil {
 		return 1
 	}
 	close(k.done)
@@ -349,15 +349,6 @@ func withSocket[T any](dir string, use func(path string) (T, error)) (result T, 
 	}
 	defer f.Close()
 	return use(fmt.Sprintf("/proc/self/fd/%d/%s", f.Fd(), socketFile))
-}
-
-func storeJSON(path string, v any) error {
-	data, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-
-	return durable.WriteFile(path, data)
 }
 
 // loadJSON leaves v as it is if the file does not exist.

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
 	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/lib/durable"
 	"github.com/seat-tenure/tenure/internal/lib/egress"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
@@ -89,7 +90,7 @@ func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy
 	k.steps = newStepLog(appendTo(filepath.Join(dir, fileNames[StepsFile])), k.hide)
 	k.model = modelproxy.New(ctx, *k.Model, modelproxy.Deps{
 		Transport: provider.Transport(),
-		Store:     func(used budget.Count) error { return storeJSON(filepath.Join(dir, countFile), used) },
+		Store:     func(used budget.Count) error { return durable.WriteJSON(filepath.Join(dir, countFile), used) },
 		Refused:   func(path, why string) { refusals.Add(path+": "+why, "") }, // one path can be refused for several reasons
 		Changed:   func(how string) { changes.Add(how, "") },
 		Record:    k.steps.add,

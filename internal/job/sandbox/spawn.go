@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
 	"github.com/seat-tenure/tenure/internal/agent/runner/session"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
+	"github.com/seat-tenure/tenure/internal/lib/durable"
 	"github.com/seat-tenure/tenure/internal/lib/platform"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
@@ -109,7 +110,7 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	control := l.control(ref.ID)
 	return plan, errors.Join(
 		plan.Home.Write(questionFile, nil), plan.Home.Write(usageFile, nil),
-		os.RemoveAll(control), os.Mkdir(control, 0o700), storeJSON(filepath.Join(control, refFile), ref),
+		os.RemoveAll(control), os.Mkdir(control, 0o700), durable.WriteJSON(filepath.Join(control, refFile), ref),
 	)
 }
 

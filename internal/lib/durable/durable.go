@@ -2,6 +2,7 @@
 package durable
 
 import (
+	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
@@ -23,6 +24,31 @@ func WriteFile(path string, content []byte) error {
 		_, err := w.Write(content)
 		return err
 	})
+}
+
+// WriteJSON is WriteFile for the JSON of a value.
+func WriteJSON(path string, value any) error {
+	content, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+
+	return WriteFile(path, content)
+}
+
+// ReadJSON returns what WriteJSON has written. After an error, the value is zero.
+func ReadJSON[T any](path string) (zero T, _ error) {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return zero, err
+	}
+
+	var value T
+	if err := json.Unmarshal(content, &value); err != nil {
+		return zero, err
+	}
+
+	return value, nil
 }
 
 // Replace fills aside, an empty file in the folder of path, and renames it, so that a crash leaves all or none. It closes
