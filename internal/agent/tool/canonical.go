@@ -18,15 +18,6 @@ func canonical(args json.RawMessage) string {
 	return string(args)
 }
 
-// rounded is the canonical form of earlier builds, which rounded numbers to float64.
-func rounded(args json.RawMessage) string {
-	var value any
-	if json.Unmarshal(args, &value) == nil {
-		args, _ = json.Marshal(value)
-	}
-	return string(args)
-}
-
 // canonicalNumbers spells a number as a float64 where that loses nothing, because stored call records and mail ids
 // were derived from that spelling.
 func canonicalNumbers(value any) any {

@@ -31,15 +31,15 @@ func FuzzSameCallComparesNumbersExactly(f *testing.F) {
 	})
 }
 
-// TestRecordsWithRoundedNumbersStillAnswer: an upgrade between two attempts repeats no call.
-func TestRecordsWithRoundedNumbersStillAnswer(t *testing.T) {
+// Builds before 0.4.0 rounded the numbers in a call's digest.
+func TestARecordWithRoundedNumbersGoesToAPerson(t *testing.T) {
 	t.Parallel()
 	if tool.SameCall("pay", []byte(`{"b":1.50,"a":1e2}`)) != events.DigestAll("pay", `{"a":100,"b":1.5}`) {
 		t.Error("the digest of ordinary numbers has changed")
 	}
 	args := json.RawMessage(`{"n":1234567890123456789}`)
 	old := tool.Past{Tool: "pay", Args: args, Outcome: events.CallMade, Value: []byte(`1`), Same: events.DigestAll("pay", `{"n":1234567890123456800}`)}
-	if tool.NewEarlier(tool.Run{}, []tool.Past{old}, nil).Take(t.Context(), tool.Tool{Name: "pay"}, args).Value == nil {
+	if m := tool.NewEarlier(tool.Run{}, []tool.Past{old}, nil).Take(t.Context(), tool.Tool{Name: "pay", Outside: true}, args); len(m.Open) != 1 {
 		t.Error("the call is made again")
 	}
 }

@@ -46,14 +46,7 @@ type Earlier struct {
 
 // NewEarlier returns what answers the calls of run from these records.
 func NewEarlier(run Run, before []Past, w Wording) *Earlier {
-	left := slices.Clone(before)
-	for i, p := range left {
-		if p.Same == events.DigestAll(p.Tool, rounded(p.Args)) { // an earlier build may have recorded it
-			left[i].Same = SameCall(p.Tool, p.Args)
-		}
-	}
-
-	return &Earlier{scope: run.Scope(), wording: w, left: left}
+	return &Earlier{scope: run.Scope(), wording: w, left: slices.Clone(before)}
 }
 
 // A Match says what becomes of a call. If no field is set, the call is new.
