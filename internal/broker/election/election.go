@@ -230,7 +230,9 @@ func (w *Watch) due(g Group, o orphan, heard []string) bool {
 		if !claimed || theirs.Term != o.Term {
 			continue
 		}
-		isBetter := theirs.Index > o.Index || (theirs.Index == o.Index && id < w.Self)
+		// NATS does not let a server campaign while it catches up, so a tie holds this one back only for a while.
+		winsTie := id < w.Self && o.waited < pauses[o.step]+campaignRounds/2
+		isBetter := theirs.Index > o.Index || (theirs.Index == o.Index && winsTie)
 		if theirs.Stands && isBetter {
 			return false
 		}

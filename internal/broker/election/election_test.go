@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker/election"
 )
 
-// A cluster is servers with one group, which a leads at first. Campaigns are noted, and change nothing.
+// A cluster has one Raft group, whose first leader is the server "a". It records campaigns, but holds no election.
 type cluster struct {
 	ids     []string
 	servers map[string]*server
@@ -125,22 +125,23 @@ func TestWhoCampaignsAndWhoHolds(t *testing.T) {
 		rounds              int
 		candidates, holders string
 	}{
-		"calm":                    {func(*cluster) {}, 100, "", ""},
-		"a killed leader":         {func(c *cluster) { c.kill("a") }, 1, "b", ""},
-		"a killed follower":       {func(c *cluster) { c.kill("c") }, 100, "", ""},
-		"two are killed":          {func(c *cluster) { c.kill("a", "b") }, 100, "", "c"},
-		"a leader that is late":   {func(c *cluster) { c.servers["a"].frozen = true }, 5, "", ""},
-		"a frozen leader":         {func(c *cluster) { c.servers["a"].frozen = true }, 7, "b", ""},
-		"a follower is cut off":   {func(c *cluster) { c.cut = isolating("c") }, 100, "", "c"},
-		"the leader is cut off":   {func(c *cluster) { c.cut = isolating("a") }, 7, "b", ""},
-		"a handover":              {func(c *cluster) { c.vacate(2) }, 7, "", ""},
-		"a handover that is lost": {func(c *cluster) { c.vacate(2) }, 10, "a", ""},
-		"the longer log":          {func(c *cluster) { c.servers["c"].group.Index++; c.kill("a") }, 1, "c", ""},
-		"one may not stand":       {func(c *cluster) { c.servers["b"].stands = false; c.kill("a") }, 1, "c", ""},
-		"one has just started":    {func(c *cluster) { c.servers["b"].group.WasLed = false; c.kill("a") }, 1, "c", ""},
-		"another term":            {func(c *cluster) { c.servers["c"].group.Term++; c.kill("a") }, 100, "", ""},
-		"a removed server":        {func(c *cluster) { c.servers["b"].group.Members = []string{"a", "c"}; c.kill("a") }, 1, "", "b"},
-		"a first election":        {func(c *cluster) { c.servers["c"].group.WasLed = false; c.kill("a", "b") }, 100, "", ""},
+		"calm":                     {func(*cluster) {}, 100, "", ""},
+		"a killed leader":          {func(c *cluster) { c.kill("a") }, 1, "b", ""},
+		"the first one is ignored": {func(c *cluster) { c.kill("a") }, 12, "bc", ""},
+		"a killed follower":        {func(c *cluster) { c.kill("c") }, 100, "", ""},
+		"two are killed":           {func(c *cluster) { c.kill("a", "b") }, 100, "", "c"},
+		"a leader that is late":    {func(c *cluster) { c.servers["a"].frozen = true }, 5, "", ""},
+		"a frozen leader":          {func(c *cluster) { c.servers["a"].frozen = true }, 7, "b", ""},
+		"a follower is cut off":    {func(c *cluster) { c.cut = isolating("c") }, 100, "", "c"},
+		"the leader is cut off":    {func(c *cluster) { c.cut = isolating("a") }, 7, "b", ""},
+		"a handover":               {func(c *cluster) { c.vacate(2) }, 7, "", ""},
+		"a handover that is lost":  {func(c *cluster) { c.vacate(2) }, 10, "a", ""},
+		"the longer log":           {func(c *cluster) { c.servers["c"].group.Index++; c.kill("a") }, 1, "c", ""},
+		"one may not stand":        {func(c *cluster) { c.servers["b"].stands = false; c.kill("a") }, 1, "c", ""},
+		"one has just started":     {func(c *cluster) { c.servers["b"].group.WasLed = false; c.kill("a") }, 1, "c", ""},
+		"another term":             {func(c *cluster) { c.servers["c"].group.Term++; c.kill("a") }, 100, "", ""},
+		"a removed server":         {func(c *cluster) { c.servers["b"].group.Members = []string{"a", "c"}; c.kill("a") }, 1, "", "b"},
+		"a first election":         {func(c *cluster) { c.servers["c"].group.WasLed = false; c.kill("a", "b") }, 100, "", ""},
 		"only the link to the leader": {func(c *cluster) {
 			c.cut = func(a, b string) bool { return a+b == "ac" || a+b == "ca" }
 		}, 100, "", ""},
