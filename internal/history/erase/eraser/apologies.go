@@ -38,8 +38,11 @@ func (s *scan) apologizeAgain(ctx context.Context, state erasure.State) error {
 	if state.Kind != events.EraseSender || state.Done() {
 		return nil
 	}
-	if err := s.search(ctx, known); err != nil {
-		return err
+	if !s.pastStop { // each search costs markers, and a round may repeat its steps for minutes
+		if err := s.search(ctx, stored); err != nil {
+			return err
+		}
+		s.pastStop = true
 	}
 
 	stopped := func(chain string) bool { return s.HasChain(chain) && !s.namedByOther(state.ID, chain) }

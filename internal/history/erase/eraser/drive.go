@@ -31,7 +31,7 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 	name, _ := hint.(string)
 	s := e.newScan(set, before.Kind, before.Subject, name)
 	for round := range maxRounds {
-		traces, found, err := s.next(ctx, reach(round > 0)) // the first search completes nothing
+		traces, found, err := s.next(ctx, stored)
 		if err == nil {
 			err = s.keepCopies(ctx, id, traces)
 		}
@@ -42,10 +42,8 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 		switch {
 		case err != nil:
 			return err
-		case nothingNew && round > 0:
+		case nothingNew && (round > 0 || (len(found.Counts) == 0 && len(before.Seats) == 0)):
 			return s.complete(ctx, id)
-		case nothingNew && len(found.Counts) == 0 && len(before.Seats) == 0:
-			continue
 		}
 		found.ID = id
 		for place, n := range before.Counts { // an earlier attempt has removed some, and counted the rest
@@ -68,6 +66,7 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 
 // insist repeats a round's steps for a while, which spares the next attempt its search.
 func (s *scan) insist(ctx context.Context, id string, traces []finder.Trace) error {
+	s.pastStop = false
 	for began, first := time.Now(), true; ; first = false {
 		if _, err := s.driven(id); err != nil {
 			return err

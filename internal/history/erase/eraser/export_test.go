@@ -2,6 +2,7 @@ package eraser
 
 import (
 	"context"
+	"errors"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/history/erase/finder"
@@ -24,6 +25,12 @@ var (
 // Remove takes the steps of one round.
 func (e *Eraser) Remove(ctx context.Context, id string, traces []finder.Trace) error {
 	return e.newScan(finder.NewSet(nil, nil), events.EraseSender, "digest", "").remove(ctx, id, traces, nil)
+}
+
+// RemoveTwice takes them twice, as insist does after an error.
+func (e *Eraser) RemoveTwice(ctx context.Context, id string) error {
+	s := e.newScan(finder.NewSet(nil, nil), events.EraseSender, "digest", "")
+	return errors.Join(s.remove(ctx, id, nil, nil), s.remove(ctx, id, nil, nil))
 }
 
 // Search reads the streams for what belongs to an erasure. After an error it goes on once, as insist does.

@@ -92,7 +92,7 @@ func TestSearchReadsAgainWhatItFailedToRead(t *testing.T) {
 	})
 }
 
-func TestOnlyASearchThatCompletesWritesMarkers(t *testing.T) {
+func TestOnlyASearchThatDecidesWritesMarkers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, _, e := erasing(t)
 		f.Conn.Cluster()
@@ -113,8 +113,8 @@ func TestOnlyASearchThatCompletesWritesMarkers(t *testing.T) {
 
 		_, err := e.Find(t.Context(), "slack:kim", func(string) bool { return false })
 		wantMarkers("an export", err, 0)
-		wantMarkers("a round's steps", e.Remove(t.Context(), "era-1", nil), 0)
-		wantMarkers("the erasure", eraser.Drive(e, t.Context(), "era-1"), 1)
-		wantMarkers("a late search", e.CatchUp(t.Context(), "era-1"), 2)
+		wantMarkers("a round's steps", e.RemoveTwice(t.Context(), "era-1"), 1)
+		wantMarkers("the erasure", eraser.Drive(e, t.Context(), "era-1"), 2)
+		wantMarkers("a late search", e.CatchUp(t.Context(), "era-1"), 3)
 	})
 }
