@@ -9,7 +9,7 @@ import (
 
 const atEnding = "fleet.ending.{Node}.{digest}"
 
-// WitnessDigest returns what a node's presence says of its witness's secret.
+// WitnessDigest returns the digest of a witness's secret, which the node publishes in its presence.
 func WitnessDigest(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return hex.EncodeToString(sum[:])
@@ -32,7 +32,7 @@ func (e NodeEnded) digest() string { return WitnessDigest(e.Secret) }
 func (e NodeEnded) validate() error {
 	var misplaced error
 	if e.Owner.NodeID() != e.Node {
-		misplaced = fmt.Errorf("%s is no process of node %q", e.Owner, e.Node)
+		misplaced = fmt.Errorf("%s does not belong to node %q", e.Owner, e.Node)
 	}
 	return errors.Join(e.Owner.Valid(), misplaced, present("secret", e.Secret))
 }

@@ -117,7 +117,7 @@ func sayKept(j Record) Record {
 	return j
 }
 
-// SayNeedsLevel corrects what a job that has just failed says of its work, for a fleet below level 7.
+// SayNeedsLevel adds to a failed job's reason that another job can use its work only from level 7.
 func SayNeedsLevel(j Record) Record {
 	if strings.HasSuffix(j.Why, unlessChanged+".") {
 		j.Why += " Starting from it needs feature level 7, so run `tenure fleet upgrade` first."

@@ -73,7 +73,7 @@ func (s *seat) handedOn(k *knowledge.Seat, t *turn.Turn) (calls []tool.Past) {
 func (s *seat) noteTold(k *knowledge.Seat, t *turn.Turn) {
 	knew := t.Before
 	mail := t.Events
-	if t.Resume != nil { // its job has kept what the turn that suspended was told
+	if t.Resume != nil { // the job keeps the calls and mail of the suspended turn
 		knew = slices.Concat(knew, t.Resume.Calls)
 		mail = slices.Concat(mail, t.Resume.Events)
 	}

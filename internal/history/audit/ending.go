@@ -4,11 +4,11 @@ import "github.com/seat-tenure/tenure/events"
 
 // witnesses is what the auditor knows of the proofs that processes have ended.
 type witnesses struct {
-	digests map[events.Incarnation]string // as each process has said under its presence
-	ends    map[uint64]events.Incarnation // whose end the event at a position has proven
+	digests map[events.Incarnation]string // as published in each process's presence
+	ends    map[uint64]events.Incarnation // by the position of the proof
 }
 
-// said takes in what a process says of itself. facts may be nil.
+// said notes the facts that a process has published about itself. facts may be nil.
 func (a *Auditor) said(owner events.Incarnation, facts *events.NodeFacts) {
 	a.company.reported(owner, facts)
 	if facts != nil && facts.Witness != "" {
@@ -39,6 +39,6 @@ func (a *Auditor) nodeEnded(rec events.Recorded, e events.NodeEnded) {
 // restsOnEnd judges a claim which says that the event at a position proves the end of a process.
 func (a *Auditor) restsOnEnd(e events.LeaseClaimed, process events.Incarnation, at uint64) {
 	if a.witnesses.ends[at] != process {
-		a.violation(e.Lease, RuleClaim, "epoch %d says that %s has ended, but sequence %d is no earlier proof of that", e.Epoch, process, at)
+		a.violation(e.Lease, RuleClaim, "epoch %d says that %s has ended, but sequence %d does not prove that before the claim", e.Epoch, process, at)
 	}
 }

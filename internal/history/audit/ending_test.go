@@ -35,8 +35,8 @@ var endingForgeries = []forgery{
 		s.claimed[tenureKey{"dev", s.epoch}] = s.put(events.LeaseFenced{Lease: dev, Epoch: s.epoch, Owner: s.holder, Reason: "sick", By: "ops"})
 		s.takeEnded(beta, s.end("secret"))
 	}},
-	{audit.RuleClaim, "is no earlier proof", func(s *shop) { s.witness(); s.takeEnded(beta, 1) }},
-	{audit.RuleClaim, "is no earlier proof", func(s *shop) { s.witness(); s.takeEnded(beta, s.end("secret")+2) }},
+	{audit.RuleClaim, "does not prove that", func(s *shop) { s.witness(); s.takeEnded(beta, 1) }},
+	{audit.RuleClaim, "does not prove that", func(s *shop) { s.witness(); s.takeEnded(beta, s.end("secret")+2) }},
 	{audit.RuleClaim, "says that " + string(beta) + " has ended", func(s *shop) {
 		s.witness()
 		proof := s.end("secret")
