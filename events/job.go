@@ -131,6 +131,8 @@ type JobRecorded struct {
 	// Requested are the agent's arguments if the approver has changed them, from feature level 4. Args are always those with
 	// which the call is made.
 	Requested JobData `json:"requested,omitzero"`
+	// ApproveAfter is set if the call may repeat an interrupted one, which can take effect until then. From feature level 7.
+	ApproveAfter time.Time `json:"approve_after,omitzero"`
 	// Authority is set with an approval or a denial, from feature level 3.
 	Authority JobAuthority `json:"authority,omitzero"`
 	// Decided is when a person approved or denied the call, from feature level 5.

@@ -3,6 +3,7 @@ package job_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -36,5 +37,33 @@ func TestTheFirstVersionThatIsApprovedStays(t *testing.T) {
 		if string(j.Args.Bytes) != c.args || string(j.Requested.Bytes) != c.requested || (err == nil) != (c.last == "") || err != nil && !errcode.Is(err, c.last) {
 			t.Errorf("%s: the call has %.30s instead of %s, after %v", name, j.Args.Bytes, j.Requested.Bytes, err)
 		}
+	}
+}
+
+func TestOnlyADenialIsTakenWhileAnInterruptedCallCanTakeEffect(t *testing.T) {
+	_, j, _ := fresh()
+	j.ApproveAfter = now.Add(time.Minute)
+	for _, verb := range []job.Verb{job.Approve, job.Change, job.Deny} {
+		d := job.Decision{Verb: verb, By: "ada", Admin: true, Text: `{"eur":50}`}
+		_, changed, err := job.Decide(j, d, false, now)
+		if denies := verb == job.Deny; changed != denies || errcode.Is(err, errcode.WrongState) == denies {
+			t.Errorf("%s before the time: changed is %v, and the error is %v", verb, changed, err)
+		}
+		if _, changed, err := job.Decide(j, d, false, j.ApproveAfter); !changed || err != nil {
+			t.Errorf("%s at the time: changed is %v, and the error is %v", verb, changed, err)
+		}
+	}
+}
+
+func TestTheTimeWithoutApprovalsComesFirstAndIsNotCounted(t *testing.T) {
+	_, j, _ := fresh()
+	j.Since = now
+	j.ApproveAfter = now.Add(5 * time.Minute)
+	j.Why = "it may repeat a call"
+	if job.Overdue(j, time.Minute, j.ApproveAfter) || !job.Overdue(j, time.Minute, j.ApproveAfter.Add(time.Minute)) {
+		t.Errorf("a minute after %v is at %v", j.ApproveAfter, job.Deadline(j, time.Minute))
+	}
+	if w := job.Warning(j); !strings.HasPrefix(w, "you can approve only after "+j.ApproveAfter.Format(time.RFC3339)) || !strings.HasSuffix(w, j.Why) {
+		t.Errorf("the warning is %q", w)
 	}
 }

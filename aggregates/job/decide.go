@@ -159,6 +159,8 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 		return j, false, errcode.New(errcode.AlreadyDecided, "%s has already denied %s", j.By, j.ID())
 	case !TraitsOf(j.Kind).Judged || j.State != events.JobWaiting:
 		return j, false, wrongState(j, "it does not wait for an approval")
+	case d.Verb != Deny && now.Before(j.ApproveAfter):
+		return j, false, wrongState(j, tooEarly(j))
 	case d.Verb == Change && !ValidArgs(d.Text):
 		return j, false, errcode.New(errcode.BadArguments, "the arguments must be a JSON object of at most %d bytes", MaxText)
 	}
@@ -178,6 +180,20 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 	}
 
 	return Ready(j, now), true, nil
+}
+
+// Warning returns what the person who decides j must know of earlier calls, or "". The time comes first, because a notice
+// shortens the text.
+func Warning(j Record) string {
+	if j.ApproveAfter.IsZero() {
+		return j.Why
+	}
+
+	return strings.TrimSuffix(tooEarly(j)+"; "+j.Why, "; ")
+}
+
+func tooEarly(j Record) string {
+	return "you can approve only after " + j.ApproveAfter.Format(time.RFC3339) + ", because an interrupted call can take effect until then. Check after that time"
 }
 
 func cancel(j Record, d Decision, inFlight bool, now time.Time) (Record, bool, error) {

@@ -12,7 +12,16 @@ func Overdue(j Record, limit time.Duration, now time.Time) bool {
 	if j.Taking != nil && !unattended(j) {
 		return false
 	}
-	return limit > 0 && Open(j) && j.State == events.JobWaiting && now.Sub(j.Since) >= limit
+	return limit > 0 && Open(j) && j.State == events.JobWaiting && !now.Before(Deadline(j, limit))
+}
+
+// Deadline returns when j has waited for limit. The time in which nobody can approve it does not count.
+func Deadline(j Record, limit time.Duration) time.Time {
+	if j.ApproveAfter.After(j.Since) {
+		return j.ApproveAfter.Add(limit)
+	}
+
+	return j.Since.Add(limit)
 }
 
 // Lapse ends the wait of j in nobody's name: an approval is denied, a question fails, and a conversation returns.

@@ -45,8 +45,7 @@ type fencedCalls struct {
 	outliving *outliving // nil: calls end with the tenure
 	jobs      JobAttempt // nil: nothing is attested
 	log       *slog.Logger
-	mayNotAct bool // a former holder's call may be under way
-	noResult  bool // no result of it will be recorded, so waiting cannot spare a person the question about a repeat
+	underWay  []underWay // while there are any, no call acts
 	// unlessTaken, if not nil, guards the record of a call's beginning.
 	unlessTaken func(ctx context.Context, begin func() error) error
 
@@ -96,8 +95,7 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	if verdict.Then == company.Deny || (verdict.Then != "" && !suspends) {
 		return c.deny(ctx, t, name, args, verdict)
 	}
-	asksNow := c.noResult && len(DoubtOf(ctx).Open) > 0 // an approved call waits all the same
-	if suspends && c.mayNotAct && acts(t, true) && !asksNow {
+	if suspends && len(c.underWay) > 0 && acts(t, true) && !asksAtOnce(c.underWay, DoubtOf(ctx).Open) {
 		return nil, c.awaitFormer()
 	}
 	if !found || !recorded(t, verdict) || c.memory == nil || suspends {
@@ -124,7 +122,7 @@ func (c *fencedCalls) unlessRepeated(ctx context.Context, t tool.Tool, args json
 	case m.Denied != nil:
 		c.denied.Store(true)
 		return nil, errcode.New(errcode.Denied, "%s refused: it may repeat an earlier call, and was denied: %s", t.Name, cmp.Or(m.Denied.Why, "no reason was given"))
-	case c.mayNotAct && m.Again == nil && acts(t, false):
+	case len(c.underWay) > 0 && m.Again == nil && acts(t, false):
 		return nil, c.awaitFormer()
 	case len(m.Open) > 0: // the turn has no jobs, or a call beside this one has just taken the record
 		return nil, errcode.New(errcode.OnRecord, "%s refused: it may repeat an earlier call of this work", t.Name)

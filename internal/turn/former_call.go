@@ -48,21 +48,44 @@ type underWay struct {
 	FormerCall
 	age   time.Duration // since its tenure has ended, at least
 	until time.Time
+	// askable says that its node is dead, so that no result will come, and that the resume of a new job would find the call again.
+	askable bool
 }
 
-// findUnderWay returns the calls in the attempt's conversation, or for a copy of its mail, that may still take effect. The
+// is reports whether p is the call.
+func (c underWay) is(p tool.Past) bool {
+	return p.Outcome == events.CallUnknown && p.Tool == c.Tool && p.At.Equal(c.Began)
+}
+
+// asksAtOnce reports whether a person is asked now about a call that may repeat one of the open calls. Waiting would not spare her the
+// question. She can deny it at once, and approve it only when the wait is over.
+func asksAtOnce(calls []underWay, open []tool.Past) bool {
+	if slices.ContainsFunc(calls, func(c underWay) bool { return !c.askable }) {
+		return false
+	}
+
+	return slices.ContainsFunc(calls, func(c underWay) bool { return slices.ContainsFunc(open, c.is) })
+}
+
+// findUnderWay returns the calls in the attempt's conversation, or for its work's mail, that may still take effect. The
 // last of them may do so longest.
 func (w *Worker) findUnderWay(ctx context.Context, a *attempt) (calls []underWay) {
 	if w.Memory == nil {
 		return nil
 	}
 
+	mail := idsOf(a.todo)
+	if a.due != nil { // its work may have had no conversation before the job gave it one
+		mail = append(mail, a.due.Mail()...)
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, readFor)
 	defer cancel()
-	for _, c := range w.Memory.Unreturned(ctx, a.box.m.Tenure, threadOf(a.todo[0].mail.Conversation), idsOf(a.todo)) {
+	for _, c := range w.Memory.Unreturned(ctx, a.box.m.Tenure, threadOf(a.todo[0].mail.Conversation), mail) {
 		age := w.sinceTenure(a.box, c.Epoch) // the call began before that
 		if left := c.Wait.Duration() - age; left > 0 {
-			calls = append(calls, underWay{c, age, time.Now().Add(left)})
+			askable := a.box.provenDead(c.Epoch) && (a.due == nil || c.Thread != "")
+			calls = append(calls, underWay{c, age, time.Now().Add(left), askable})
 		}
 	}
 	slices.SortFunc(calls, func(c, d underWay) int { return c.until.Compare(d.until) })
@@ -118,7 +141,7 @@ func (a *attempt) tellUnderWay() {
 	for _, call := range a.underWay {
 		a.turn.UnderWayUntil = call.until.Add(time.Second - 1).UTC().Truncate(time.Second)
 		for i, p := range a.turn.Before {
-			if p.Outcome == events.CallUnknown && p.Tool == call.Tool && p.At.Equal(call.Began) {
+			if call.is(p) {
 				until := a.turn.UnderWayUntil.Format(time.RFC3339)
 				a.turn.Before[i].Why = "it may still be under way until " + until + ", so a check before then may miss it"
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
 )
 
@@ -277,23 +278,66 @@ func TestJobGoesOnAtOnceIfItsNodeHasEnded(t *testing.T) {
 	})
 }
 
-func TestPersonIsAskedAtOnceIfTheCallsNodeHasEnded(t *testing.T) {
-	atTill(t, "", func(t *testing.T, s *till) {
-		s.insists()
-		b := s.endFirst()
-		if took := s.Until(func() bool { return s.done("order") }); took > time.Second {
-			t.Errorf("the question came after %v", took)
-		}
-		if jobs, _ := json.Marshal(s.History(events.StreamMemories)); !strings.Contains(string(jobs), "can still take effect until") {
-			t.Errorf("nobody is warned: %s", jobs)
-		}
+// atTillAsked runs a test once a person is asked about the repeat of a dead node's call, with and without a conversation.
+func atTillAsked(t *testing.T, test func(*testing.T, *till, *nodetest.Node)) {
+	t.Helper()
+	t.Parallel()
+	for name, conversation := range map[string]string{"in a conversation": "ines", "without one": ""} {
+		t.Run(name, func(t *testing.T) {
+			atTillIn(t, conversation, "", func(t *testing.T, s *till) {
+				s.insists()
+				b := s.endFirst()
+				if took := s.Until(func() bool { return s.done("order") }); took > time.Second {
+					t.Errorf("the question came after %v", took)
+				}
+				test(t, s, b)
+			})
+		})
+	}
+}
 
-		s.approve(b)
+func TestRepeatOfADeadNodesCallIsApprovedOnlyAfterTheWait(t *testing.T) {
+	atTillAsked(t, func(t *testing.T, s *till, b *nodetest.Node) {
 		s.Advance(payTimeout - 10*time.Second)
+		if err := s.decide(b, "approve"); !errcode.Is(err, errcode.WrongState) || !strings.Contains(err.Error(), "you can approve only after") {
+			t.Errorf("an approval before the wait is over: %v", err)
+		}
 		if s.made() != "under way" && s.made() != "cut" {
 			t.Errorf("the calls are %q before the wait is over", s.made())
 		}
+
+		s.Advance(12 * time.Second)
+		s.approve(b)
 		s.Until(func() bool { return strings.Contains(s.made(), ", under way") })
+	})
+}
+
+func TestAnEarlyDenialDoesNotEndTheWait(t *testing.T) {
+	atTillAsked(t, func(t *testing.T, s *till, b *nodetest.Node) {
+		first, _ := completed(t, s.Fleet, "order")
+		if err := s.decide(b, "deny"); err != nil {
+			t.Fatal(err)
+		}
+
+		// The model asks again in other words, and a person approves or denies whatever she can.
+		for resume, until := first.Next, time.Now().Add(payTimeout-20*time.Second); time.Now().Before(until); s.Advance(5 * time.Second) {
+			if c, done := completed(t, s.Fleet, resume); done && c.Next != "" {
+				if s.decideOn(b, c, "approve") == nil {
+					t.Fatal("a repeat was approved before the wait was over")
+				}
+				_ = s.decideOn(b, c, "deny")
+				resume = c.Next
+			}
+		}
+		if s.made() != "under way" && s.made() != "cut" {
+			t.Errorf("the calls are %q before the wait is over", s.made())
+		}
+
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.reworded == 0 {
+			t.Error("the model has not asked again")
+		}
 	})
 }
 

@@ -62,6 +62,8 @@ type DueJob interface {
 	// Calls reports whether the resume is to make an approved call, and whether it is to store the outcome of one that was
 	// begun before. It stores that only once.
 	Calls() (makes, stores bool)
+	// Mail returns the ids of the mail whose turns have suspended on the job.
+	Mail() []string
 	// Claim ties the job to this message, so that copies are dropped while it waits.
 	Claim(ctx context.Context) error
 	// Resume returns the jobs' side of an attempt that resumes the job.

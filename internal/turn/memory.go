@@ -59,7 +59,7 @@ type Turn struct {
 	Wording tool.Wording
 	// ListedTools says that its program has asked for the tools, and so has a model that reads a job's result.
 	ListedTools bool
-	// UnderWayUntil is until when a former holder's call could take effect as the turn began, or zero if none could.
+	// UnderWayUntil is the last moment at which an interrupted call can take effect. It is zero if none was under way when the turn began.
 	UnderWayUntil time.Time
 	// AlsoAnswered has the second keys of the chat messages that its reply answers too (K2).
 	AlsoAnswered []string

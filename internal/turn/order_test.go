@@ -42,6 +42,7 @@ func (j decidedJob) Resume(*turn.Turn) turn.JobAttempt { return j.attempt }
 func (j decidedJob) ID() string                   { return j.mail.ID }
 func (j decidedJob) Trigger() (events.Mail, bool) { return j.mail, true }
 func (decidedJob) Calls() (_, _ bool)             { return false, false }
+func (decidedJob) Mail() []string                 { return nil }
 func (decidedJob) Claim(context.Context) error    { return nil }
 
 // disjoint fails the test if mail of a batch also counts as only seen on the way.

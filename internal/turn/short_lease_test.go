@@ -50,6 +50,8 @@ type till struct {
 	told   string     // what it was last told of such a call
 	calls  []string   // what became of each
 	landed bool       // shop__paid shows a payment
+
+	reworded int // how often the model has asked again after a denial
 }
 
 // atTill runs a test with each scheduler. It begins when the call is under way.
@@ -117,12 +119,24 @@ func (s *till) boot(id string) *nodetest.Node {
 
 // approve lets the order's call be made.
 func (s *till) approve(n *nodetest.Node) {
-	s.Until(func() bool { return s.done("order") })
-	c, _ := completed(s.t, s.Fleet, "order")
-	decision := operation.DecideJob{ID: strings.TrimSuffix(c.Next, ".finished"), Verb: "approve", Admin: true}
-	if _, err := n.Up().Operator().Operate(s.t.Context(), operation.Act{Actor: "ann", Reason: "it is due"}, decision); err != nil {
+	if err := s.decide(n, "approve"); err != nil {
 		s.t.Fatal(err)
 	}
+}
+
+func (s *till) decide(n *nodetest.Node, verb string) error {
+	s.Until(func() bool { return s.done("order") })
+	c, _ := completed(s.t, s.Fleet, "order")
+
+	return s.decideOn(n, c, verb)
+}
+
+// decideOn decides the job on which a turn has suspended.
+func (s *till) decideOn(n *nodetest.Node, c events.TurnCompleted, verb string) error {
+	decision := operation.DecideJob{ID: strings.TrimSuffix(c.Next, ".finished"), Verb: verb, Admin: true}
+	_, err := n.Up().Operator().Operate(s.t.Context(), operation.Act{Actor: "ann", Reason: "it is due"}, decision)
+
+	return err
 }
 
 func (s *till) answer(r modeltest.Request) modeltest.Answer {
@@ -135,6 +149,9 @@ func (s *till) answer(r modeltest.Request) modeltest.Answer {
 	switch last := r.Last(); {
 	case last.Role == llm.Tool && s.stall:
 		return modeltest.Answer{Text: "One moment, please.", Fault: modeltest.Stalled}
+	case s.insist && strings.Contains(last.Content, "denied"):
+		s.reworded++
+		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__pay", Args: fmt.Sprintf(`{"memo":"try %d"}`, s.reworded)}}}
 	case last.Role == llm.Tool && last.Content != "false":
 		return modeltest.Answer{Text: "step " + last.Content}
 	case last.Role == llm.Tool:

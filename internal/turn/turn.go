@@ -267,8 +267,7 @@ func (w *Worker) callsOf(a *attempt, t *Turn, before []tool.Past) (*fencedCalls,
 		jobs: a.jobs, log: a.log, health: w.Hooks.Health,
 		fence: func() error { return w.fence(t) }, unlessTaken: w.unlessTaken(t), tools: tools, turn: t,
 		earlier: tool.NewEarlier(caller, before, t.Wording), memory: w.Memory, called: w.called, outliving: w.outliving(a, t),
-		mayNotAct: len(a.underWay) > 0,
-		noResult:  !slices.ContainsFunc(a.underWay, func(c underWay) bool { return !a.box.provenDead(c.Epoch) }),
+		underWay: a.underWay,
 	}, err
 }
 

@@ -187,7 +187,7 @@ func (s *Service) view(ctx context.Context, c company.Company, explainer Explain
 		return v, err
 	}
 	if role, _ := c.Role(j.Handle); role.DecideWithin > 0 {
-		v.Deadline = localTime(j.Since.Add(role.DecideWithin), c.Timezone)
+		v.Deadline = localTime(job.Deadline(j, role.DecideWithin), c.Timezone)
 	}
 	v.Rule, v.Requester = j.Rule, requesterOf(c, j)
 	b, err := explainer.Background(ctx, j)

@@ -33,9 +33,7 @@ func (a *attempt) work() lostcalls.Work {
 	}
 
 	if a.due != nil {
-		for _, m := range a.due.j.Mail { // also the mail that has joined the job
-			w.Mail = append(w.Mail, m.EventIDs...)
-		}
+		w.Mail = append(w.Mail, a.due.Mail()...) // also the mail that has joined the job
 	}
 
 	return w

@@ -142,6 +142,15 @@ func (d *dueJob) Calls() (makes, stores bool) {
 	return d.j.Approved && !d.j.Spent, d.j.Spent && d.j.Outcome == ""
 }
 
+// Mail implements turn.DueJob.
+func (d *dueJob) Mail() (ids []string) {
+	for _, m := range d.j.Mail {
+		ids = append(ids, m.EventIDs...)
+	}
+
+	return ids
+}
+
 // withScope returns j with the scope in which it resumes. Its work may have begun in a memory that was not divided yet.
 func (d *Deps) withScope(j job.Record) job.Record {
 	if j.Baggage.Scope == "" && d.Worker.Scope != nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
@@ -85,9 +84,7 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 		request.MailEnd, err = a.reader().MailEnd(ctx)
 	case kind.Judged:
 		j.Why = a.madeBefore(j.Tool, e)
-		if until := a.turn.UnderWayUntil; !until.IsZero() {
-			j.Why += ". The interrupted call can still take effect until " + until.Format(time.RFC3339) + ". If you do not find it, look again after that time before you approve"
-		}
+		j.ApproveAfter = a.turn.UnderWayUntil
 		if a.runsAgain(e) && j.Tool != tool.NameAsk {
 			j.Why += ". Approve this call if it was not made. Deny it only if it is an earlier call of this work, in these or in other words; the program then " +
 				"runs again. To stop the call for any other reason, end the work with `tenure job cancel`"

@@ -156,7 +156,7 @@ func (f WaitFacts) jobCause() outcome.Cause {
 	switch j.State {
 	case events.JobWaiting:
 		c := outcome.Cause{For: outcome.ForPerson, Detail: j.ID() + " waits for " + cmp.Or(j.To, "an operator")}
-		if ends := j.Since.Add(f.DecideWithin); j.Taking == nil && job.Overdue(j, f.DecideWithin, ends) {
+		if ends := job.Deadline(j, f.DecideWithin); j.Taking == nil && job.Overdue(j, f.DecideWithin, ends) {
 			c.Until = ends
 		}
 
