@@ -55,15 +55,12 @@ func TestOnlyADenialIsTakenWhileAnInterruptedCallCanTakeEffect(t *testing.T) {
 	}
 }
 
-func TestTheTimeWithoutApprovalsComesFirstAndIsNotCounted(t *testing.T) {
+func TestTheTimeWithoutApprovalsIsNotCounted(t *testing.T) {
 	_, j, _ := fresh()
 	j.Since = now
 	j.ApproveAfter = now.Add(5 * time.Minute)
-	j.Why = "it may repeat a call"
 	if job.Overdue(j, time.Minute, j.ApproveAfter) || !job.Overdue(j, time.Minute, j.ApproveAfter.Add(time.Minute)) {
 		t.Errorf("a minute after %v is at %v", j.ApproveAfter, job.Deadline(j, time.Minute))
 	}
-	if w := job.Warning(j); !strings.HasPrefix(w, "you can approve only after "+j.ApproveAfter.Format(time.RFC3339)) || !strings.HasSuffix(w, j.Why) {
-		t.Errorf("the warning is %q", w)
-	}
+
 }

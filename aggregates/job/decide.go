@@ -160,7 +160,7 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 	case !TraitsOf(j.Kind).Judged || j.State != events.JobWaiting:
 		return j, false, wrongState(j, "it does not wait for an approval")
 	case d.Verb != Deny && now.Before(j.ApproveAfter):
-		return j, false, wrongState(j, tooEarly(j))
+		return j, false, wrongState(j, TooEarly(j))
 	case d.Verb == Change && !ValidArgs(d.Text):
 		return j, false, errcode.New(errcode.BadArguments, "the arguments must be a JSON object of at most %d bytes", MaxText)
 	}
@@ -182,18 +182,10 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 	return Ready(j, now), true, nil
 }
 
-// Warning returns what the person who decides j must know of earlier calls, or "". The time comes first, because a notice
-// shortens the text.
-func Warning(j Record) string {
-	if j.ApproveAfter.IsZero() {
-		return j.Why
-	}
-
-	return strings.TrimSuffix(tooEarly(j)+"; "+j.Why, "; ")
-}
-
-func tooEarly(j Record) string {
-	return "you can approve only after " + j.ApproveAfter.Format(time.RFC3339) + ", because an interrupted call can take effect until then. Check after that time"
+// TooEarly tells the person who decides j why it takes no approval before ApproveAfter.
+func TooEarly(j Record) string {
+	return "an interrupted call can take effect until " + j.ApproveAfter.UTC().Format(time.RFC3339) +
+		", so you can approve only after that. Check then whether it did"
 }
 
 func cancel(j Record, d Decision, inFlight bool, now time.Time) (Record, bool, error) {

@@ -22,6 +22,7 @@ type Summary struct {
 	Asks                  bool // see AsksOnIssue
 	Launch                int  // of a sandbox
 	Created, Since        time.Time
+	ApproveAfter          time.Time
 	Thread                Thread
 	Call                  string         // equal for approvals of the same call; "" for other jobs
 	Requested             string         // the same for the call that was asked for, if the approver has changed that; else ""
@@ -34,7 +35,7 @@ func Summarize(j Record, call string) *Summary {
 	return &Summary{
 		Key: j.Key, Handle: j.Handle, To: j.To, Tool: j.Tool, Kind: j.Kind, State: j.State, Outcome: j.Outcome,
 		Approved: j.Approved, Spent: j.Spent || blank, Launch: j.Sandbox.Launch, Created: j.Created, Since: j.Since, Thread: ThreadOf(j), Call: call,
-		Taking: summarizeTaking(j), Queued: j.Queued, Asks: AsksOnIssue(j),
+		Taking: summarizeTaking(j), Queued: j.Queued, Asks: AsksOnIssue(j), ApproveAfter: j.ApproveAfter,
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/runner/program"
@@ -67,7 +68,7 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 	worker := &turn.Worker{
 		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.maskedLedger(), Parked: n.shell.Parked, Unrecorded: unrecorded.Proves,
 		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Observe: n.Metrics.Turns(), Log: n.Log,
-		FleetTTL: n.Store.LeaseTTL(), SinceTenure: n.sinceTenure,
+		FleetTTL: n.Store.LeaseTTL(), SinceTenure: n.sinceTenure, HoldsApprovals: func() bool { return n.shell.Level() >= level.Seven },
 		// Given back for its mail, the seat is claimed anew and refused at the takeover,
 		// in every pass: the alarm stays as long as the stream is wrong. Given back for a
 		// program that does not end, it is undead until that is gone (H6).

@@ -48,7 +48,7 @@ type underWay struct {
 	FormerCall
 	age   time.Duration // since its tenure has ended, at least
 	until time.Time
-	// askable says that its node is dead, so that no result will come, and that the resume of a new job would find the call again.
+	// askable is true if its node is dead, a job's resume would find the call again, and every node refuses an early approval.
 	askable bool
 }
 
@@ -84,7 +84,7 @@ func (w *Worker) findUnderWay(ctx context.Context, a *attempt) (calls []underWay
 	for _, c := range w.Memory.Unreturned(ctx, a.box.m.Tenure, threadOf(a.todo[0].mail.Conversation), mail) {
 		age := w.sinceTenure(a.box, c.Epoch) // the call began before that
 		if left := c.Wait.Duration() - age; left > 0 {
-			askable := a.box.provenDead(c.Epoch) && (a.due == nil || c.Thread != "")
+			askable := a.box.provenDead(c.Epoch) && (a.due == nil || c.Thread != "") && w.HoldsApprovals()
 			calls = append(calls, underWay{c, age, time.Now().Add(left), askable})
 		}
 	}

@@ -136,6 +136,8 @@ type Worker struct {
 	// Deliver, if not nil, posts to the reply address of work that is over. Until it returns the zero time or fails
 	// for good, the mail stays open, its conversation waits, and Deliver is called again at retry.
 	Deliver func(ctx context.Context, d Delivery) (retry time.Time, failed error)
+	// HoldsApprovals reports whether every node of the fleet refuses an early approval. Set it whenever Memory is set.
+	HoldsApprovals func() bool
 	// FleetTTL is the fleet's lease TTL.
 	FleetTTL time.Duration
 	// SinceTenure, if not nil, returns how long ago a seat's tenure at epoch has ended at least, by the log clock; 0 if that

@@ -63,10 +63,15 @@ func TestWhoWaitsForAConversation(t *testing.T) {
 	}
 	now := epoch.Add(2 * time.Hour)
 	heard := answered(t, taking("", epoch), epoch)
+	repeat := func(approveAfter time.Time) job.Record {
+		return job.Record{Handle: "desk", Key: "k", Kind: events.JobApproval, State: events.JobWaiting, Since: epoch, ApproveAfter: approveAfter}
+	}
 	for name, test := range map[string]struct {
 		j    job.Record
 		want string
 	}{
+		"too early to approve":   {repeat(now.Add(time.Second)), ""},
+		"just late enough":       {repeat(now), "ada"},
 		"just escalated":         {taking("", now), "ada"},
 		"escalated long ago":     {taking("", epoch), "ada! bob!"},
 		"and written to":         {written(t, taking("", epoch), "hi", now), "ada! bob!"},

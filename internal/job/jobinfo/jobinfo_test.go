@@ -137,6 +137,11 @@ func TestTheWarningOfAWaitingApprovalIsAMark(t *testing.T) {
 	if got, err := r.Marks(t.Context(), tried); err != nil || !slices.Equal(got, want) {
 		t.Errorf("while it waits: got %+v, %v", got, err)
 	}
+	tried.ApproveAfter = requested.Add(time.Minute)
+	want = append(want, outcome.Mark{Kind: outcome.SameCallMade, Text: job.TooEarly(tried), At: tried.ApproveAfter})
+	if got, err := r.Marks(t.Context(), tried); err != nil || !slices.Equal(got, want) {
+		t.Errorf("while that call may be under way: got %+v, %v", got, err)
+	}
 	if got, err := r.Marks(t.Context(), denied); err != nil || got != nil {
 		t.Errorf("once it is denied: got %+v, %v", got, err)
 	}

@@ -95,8 +95,11 @@ func (r *Reader) Marks(ctx context.Context, j job.Record) (marks []outcome.Mark,
 		if marks, err = r.callMarks(ctx, j); err != nil {
 			return nil, err
 		}
-		if warning := job.Warning(j); j.State == events.JobWaiting && warning != "" { // its own work has tried the call, or the job was restored
-			marks = slices.Insert(marks, 0, outcome.Mark{Kind: outcome.SameCallMade, Text: warning, At: approval.TimeTried(j.Why)})
+		if j.State == events.JobWaiting && !j.ApproveAfter.IsZero() {
+			marks = slices.Insert(marks, 0, outcome.Mark{Kind: outcome.SameCallMade, Text: job.TooEarly(j), At: j.ApproveAfter})
+		}
+		if j.State == events.JobWaiting && j.Why != "" { // its own work has tried the call, or the job was restored
+			marks = slices.Insert(marks, 0, outcome.Mark{Kind: outcome.SameCallMade, Text: j.Why, At: approval.TimeTried(j.Why)})
 		}
 	}
 	if approval.ServerChanged(r.Company, j) {

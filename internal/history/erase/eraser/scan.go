@@ -27,7 +27,7 @@ type scan struct {
 
 	answered   []finder.Trace  // versions of others' jobs that have her words, until they are removed
 	apologized map[string]bool // by the id of the mail
-	pastStop   bool            // a search has read all that was stored before this round's stop
+	pastStop   bool            // this round has searched since it stopped the work
 	unfetched  []finder.Ref    // kept after an error, because Wanted asks for each message once
 }
 
