@@ -13,8 +13,10 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -97,6 +99,7 @@ func (q queryResolver) AttemptsBetween(ctx context.Context, since, until *time.T
 		if q.listedBefore(ctx, a, query.Before) {
 			continue
 		}
+		markSuperseded(ctx, a)
 		cursors = append(cursors, cursor(a.Position))
 		out.Edges = append(out.Edges, &model.AttemptEdge{Cursor: cursor(a.Position), Node: attemptOf(a)})
 	}
@@ -181,7 +184,30 @@ func (q queryResolver) attemptsAt(ctx context.Context, handle, id string) ([]ste
 	if errors.Is(err, steps.ErrTooLarge) {
 		return nil, &model.Error{Code: model.TooComplex, Message: err.Error()}
 	}
+	for _, a := range attempts {
+		markSuperseded(ctx, a)
+	}
+
 	return attempts, err
+}
+
+// markSuperseded corrects the end of an attempt whose mail has the completion of another. An attempt records its end
+// first, so its node may die before the completion, or lose the race for it.
+func markSuperseded(ctx context.Context, a steps.Attempt) {
+	end, _ := a.End()
+	if state := outcome.OfAttempt(end); (state != outcome.Done && state != outcome.Suspended) || len(a.EventIDs) == 0 {
+		return
+	}
+
+	var c projections.Completion
+	_ = readingOf(ctx).read(ctx, func(r projections.Reader) (err error) { // without a view, the record stands
+		c, _, err = r.Completion(a.Handle, slices.Max(a.EventIDs))
+		return err
+	})
+	sameMail := c.At.Sub(a.Began) < streams.CompletionDays*24*time.Hour // after that, its id is free again
+	if sameMail && c.Detail != nil && !c.Detail.Began.IsZero() && !c.Detail.Began.Equal(a.Began) {
+		a.Steps[len(a.Steps)-1].Outcome = "superseded"
+	}
 }
 
 // addSteps gives turns their steps, as far as those are recorded.
