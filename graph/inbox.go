@@ -7,6 +7,7 @@ import (
 	"errors"
 	"strconv"
 
+	"github.com/seat-tenure/tenure/aggregates/lane"
 	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -92,7 +93,7 @@ func waitingOf(w inbox.Waiting) *model.WaitingMail {
 		out.State = model.WaitingMailStateHeld
 	case w.Open.Running && w.Open.Run == "":
 		out.State = model.WaitingMailStateRunning
-	case w.Open.Attempts > 0:
+	case lane.Failed(w.Open):
 		out.State = model.WaitingMailStateFailed
 	case w.Open.Seq > 0:
 		out.State = model.WaitingMailStateRead

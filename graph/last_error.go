@@ -68,7 +68,7 @@ func lastErrorOf(c inbox.Cursor, seq uint64, seat *model.Seat) *model.LastError 
 	if c.Lost {
 		return &model.LastError{State: model.LastErrorStateUnknown}
 	}
-	f, found := aggregates.Failure(c.CursorSnapshot, seq)
+	f, found := inbox.Failure(c.CursorSnapshot, seq)
 	if !found {
 		return &model.LastError{State: model.LastErrorStateNone}
 	}

@@ -54,6 +54,20 @@ func TestLastError(t *testing.T) {
 	}
 }
 
+// The first attempt died with its node, and the second has ended in a wait for the call that was interrupted.
+func TestMailThatWaitsAfterACrashIsNotFailing(t *testing.T) {
+	t.Parallel()
+	open := events.OpenMail{Seq: 7, Attempts: 1, Interrupted: true}
+	room := mailroom{waiting: []inbox.Waiting{waitingAt(7, "1", open)}}
+	room.cursor.Open = []events.OpenMail{open}
+	room.cursor.Tried = []events.Tried{{Seq: 7, End: events.AttemptUnfinished, Count: 1}}
+
+	got := acme(t).askInbox(t, room, `{ seat(handle: "ada") { lastError { state } } waitingMail(handle: "ada") { edges { node { state } } } }`)
+	if want := `{"seat":{"lastError":{"state":"NONE"}},"waitingMail":{"edges":[{"node":{"state":"READ"}}]}}`; string(got.Data) != want {
+		t.Errorf("got %s, want %s", got.Raw, want)
+	}
+}
+
 // TestWorking: a seat works while a turn of its present tenure runs. One that an earlier holder left
 // unfinished does not count.
 func TestWorking(t *testing.T) {

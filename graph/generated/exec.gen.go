@@ -13202,7 +13202,7 @@ type WaitingMail {
 enum WaitingMailState {
   "It was not looked at yet."
   UNREAD
-  "It was read, and no turn was started on it."
+  "It was read, and waits for a turn."
   READ
   "A turn was started on it and has not ended, as far as the cursor tells."
   RUNNING

@@ -3968,7 +3968,7 @@ type WaitingMailState string
 const (
 	// It was not looked at yet.
 	WaitingMailStateUnread WaitingMailState = "UNREAD"
-	// It was read, and no turn was started on it.
+	// It was read, and waits for a turn.
 	WaitingMailStateRead WaitingMailState = "READ"
 	// A turn was started on it and has not ended, as far as the cursor tells.
 	WaitingMailStateRunning WaitingMailState = "RUNNING"

@@ -11,7 +11,9 @@ import (
 	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
 )
 
@@ -48,6 +50,11 @@ func (s *till) waits(n *nodetest.Node) {
 	loads, err := asker.SeatLoads(s.t.Context(), n.ID, []string{"dev"})
 	if told, _ := json.Marshal(loads); err != nil || !strings.Contains(string(told), "outside call") {
 		s.t.Errorf("the load is %s, %v", told, err)
+	}
+
+	inboxes := inbox.Reader{Store: s.Conn, Bulk: func() broker.Store { return s.Conn }, Failures: &inbox.Failures{}}
+	if failing, err := inboxes.Failing(s.t.Context()); err != nil || len(failing) > 0 {
+		s.t.Errorf("the failing seats are %q, %v", failing, err)
 	}
 }
 

@@ -15,6 +15,17 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker/follow"
 )
 
+// Failure is aggregates.Failure as people are told of it. Mail whose newest attempt has ended in a wait is not failing
+// merely because a node was lost during an earlier one.
+func Failure(c events.CursorSnapshot, seq uint64) (_ events.FailedAttempt, found bool) {
+	c.Tried = slices.DeleteFunc(slices.Clone(c.Tried), func(t events.Tried) bool {
+		open, _ := aggregates.OpenMail(c.Open, t.Seq)
+		return open.Interrupted && t.End == events.AttemptUnfinished
+	})
+
+	return aggregates.Failure(c, seq)
+}
+
 // Failures lists the seats whose newest turn failed. Each call reads only what is new in CURSOR,
 // because reading the cursors of 10,000 seats takes half a second.
 type Failures struct {
@@ -89,7 +100,7 @@ func (f *Failures) note(r *Reader, m events.Message) error {
 		return err
 	}
 	handle := strings.Split(m.Subject, ".")[2]
-	if _, failed := aggregates.Failure(c.CursorSnapshot, 0); failed || c.Lost {
+	if _, failed := Failure(c.CursorSnapshot, 0); failed || c.Lost {
 		f.seats[handle] = true
 	} else {
 		delete(f.seats, handle)

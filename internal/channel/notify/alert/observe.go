@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -195,7 +196,7 @@ func failing(seats []projections.Seat, cursors map[string]*events.CursorSnapshot
 }
 
 func retries(c events.CursorSnapshot) bool {
-	f, failed := aggregates.Failure(c, 0)
+	f, failed := inbox.Failure(c, 0)
 	if failed {
 		_, failed = aggregates.OpenMail(c.Open, f.Seqs[0])
 	}

@@ -38,6 +38,9 @@ func (view) ParkedCount(handle string) (int, error) { return map[string]int{"pau
 
 func TestObserve(t *testing.T) {
 	stuck := &job.Summary{Key: "k", Handle: "dev", State: events.JobStuck}
+	waits := &events.CursorSnapshot{ // for the call that a crash has interrupted
+		Open: []events.OpenMail{{Seq: 7, Attempts: 1, Interrupted: true}}, Tried: []events.Tried{{Seq: 7, End: events.AttemptUnfinished}},
+	}
 	var away error
 	s := alert.Sources{
 		View: func(fn func(projections.Reader) error) error { return fn(view{}) },
@@ -50,7 +53,7 @@ func TestObserve(t *testing.T) {
 			return []*job.Summary{stuck, {Key: "l", Handle: "dev", State: events.JobWaiting}}, away
 		},
 		Cursors: func(context.Context) (map[string]*events.CursorSnapshot, error) {
-			return map[string]*events.CursorSnapshot{"live": {}, "unknown": nil}, nil
+			return map[string]*events.CursorSnapshot{"live": {}, "lapsed": waits, "unknown": nil}, nil
 		},
 	}
 	sure, unsure := alert.Finding{}, alert.Finding{Unsure: true}
