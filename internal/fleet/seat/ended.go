@@ -54,6 +54,9 @@ func (h *Host) hearEnd(r events.Recorded) {
 	switch e := r.Event.(type) {
 	case events.NodeEnded:
 		h.lastEnd.Store(&projections.ProcessEnd{Owner: e.Owner, Position: r.Seq})
+		if r.Meta.Source == h.deps.Self {
+			h.log.Info(logEndRecorded, "ended", e.Owner)
+		}
 		poke(h.regain)
 	case events.LeaseClaimed:
 		if end := h.lastEnd.Load(); end != nil && end.Owner == e.Owner {

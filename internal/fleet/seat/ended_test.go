@@ -232,6 +232,19 @@ func TestAnEndFreesOnlyTheLeasesOfItsProcess(t *testing.T) {
 	})
 }
 
+func TestOneSurvivorLogsAnEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, a, b, c := witnessedFleet(t, 2)
+		c.Kill()
+		reveal(t, "c", a, b)
+
+		ended := "ended=" + string(c.Self)
+		if n := a.Log.Count("node_end_recorded", ended) + b.Log.Count("node_end_recorded", ended); n != 1 {
+			t.Errorf("the end was logged %d times", n)
+		}
+	})
+}
+
 func TestANodeInACrashLoopStaysOutDespiteItsWitness(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, b, c := witnessedFleet(t, 2)

@@ -17,6 +17,7 @@ const (
 	logStillUnproven  = "seat_still_unproven"
 	logRoleGone       = "seat_released_role_gone"
 	logNodeIDInUse    = "node_id_in_use"
+	logEndRecorded    = "node_end_recorded"
 	logPresence       = "node_presence_claimed"
 	logPresenceLost   = "node_presence_lost"
 	logAcquireFailed  = "seat_acquire_failed"
