@@ -24,7 +24,7 @@ func TestCrashRestart(t *testing.T) {
 		t.Helper()
 		n := start(dir)
 		n.await(startLimit, "msg=fast_restart_unavailable .*"+why)
-		n.await(startLimit, "msg=node_id_in_use")
+		n.await(startLimit, "msg=(node_id_in_use|node_waits_after_crashes)")
 		n.KillUnwitnessed()
 		if n.Log.Count("msg=(seat_attached|duty_claimed .*maintenance)") > 0 {
 			t.Errorf("%s: it took leases", why)

@@ -256,6 +256,9 @@ func TestANodeInACrashLoopStaysOutDespiteItsWitness(t *testing.T) {
 		if took := f.Until(func() bool { return again.Host.Ready() == nil }); took < ttl {
 			t.Errorf("it has rejoined after %v", took)
 		}
+		if again.Log.Count("node_waits_after_crashes") == 0 || again.Log.Count("node_id_in_use") > 0 {
+			t.Errorf("it has not said why it waits:\n%s", again.Log)
+		}
 	})
 }
 

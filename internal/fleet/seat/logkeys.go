@@ -18,6 +18,7 @@ const (
 	logRoleGone       = "seat_released_role_gone"
 	logNodeIDInUse    = "node_id_in_use"
 	logEndRecorded    = "node_end_recorded"
+	logCrashLoop      = "node_waits_after_crashes"
 	logPresence       = "node_presence_claimed"
 	logPresenceLost   = "node_presence_lost"
 	logAcquireFailed  = "seat_acquire_failed"

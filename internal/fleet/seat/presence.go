@@ -123,6 +123,11 @@ func (p *presence) ensure(ctx context.Context) bool {
 func (p *presence) inUse(other aggregates.HeldError) error {
 	do := "stop one of the two processes now; only a node that carries no log can get another node.id instead"
 	late := clock.HolderElapsed(p.started, p.deps.Now()) > events.LapsesAfter(p.cfg.TTL)
+	if p.cfg.CrashLoop && !late {
+		do = "look for the cause of the crashes; this node takes seats again within one lease TTL"
+		p.log.Info(logCrashLoop, "do", do)
+		return fmt.Errorf("node %q waits because it keeps crashing; %s", p.cfg.NodeID, do)
+	}
 	if late {
 		p.log.Error(logNodeIDInUse, keyOwner, other.Owner, "do", do)
 	} else {
