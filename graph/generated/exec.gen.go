@@ -13839,7 +13839,7 @@ type RecordedCall {
 type Alarm {
   "Its name. For an approved call, this is the id of the job."
   id: ID!
-  "provider, server, service, mailbox, repository, channel, secret, disk, log_server, mail, duty, certificate or approved_call. More may be added."
+  "provider, server, service, mailbox, repository, channel, secret, disk, log_server, mail, duty, certificate, witness or approved_call. More may be added."
   kind: String!
   "The seat; null for the alarm of a node."
   handle: ID

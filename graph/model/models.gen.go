@@ -47,7 +47,7 @@ func (Accepted) IsOperationResult() {}
 type Alarm struct {
 	// Its name. For an approved call, this is the id of the job.
 	ID string `json:"id"`
-	// provider, server, service, mailbox, repository, channel, secret, disk, log_server, mail, duty, certificate or approved_call. More may be added.
+	// provider, server, service, mailbox, repository, channel, secret, disk, log_server, mail, duty, certificate, witness or approved_call. More may be added.
 	Kind string `json:"kind"`
 	// The seat; null for the alarm of a node.
 	Handle *string `json:"handle,omitempty"`

@@ -62,7 +62,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	return modules{
 		n.wireBriefing(channels),
 		n.wireLevel(), n.wireNodeRemoval(), postureModule, n.wireTokens(), n.wireTokenFiles(), n.wireLogServers(), n.wireServerHealth(alarms),
-		n.wireLostMail(), n.wireWitness(),
+		n.wireLostMail(), n.wireWitness(alarms),
 		backupsModule, n.wireArchive(), n.wireMasking(), n.wireRetention(),
 		allowancesModule, blocksModule, flagsModule, n.wireRequesters(),
 		n.wireHooks(secrets, posture),

@@ -3,15 +3,19 @@ package node
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/fleet/alarm"
 	"github.com/seat-tenure/tenure/internal/fleet/witness"
+	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 // wireWitness keeps the node's witness informed, and listens to those of the other nodes.
-func (n *Node) wireWitness() (m module) {
+func (n *Node) wireWitness(alarms *alarm.Board) (m module) {
 	m.observe = func(e events.Event) { n.duties.Observe(e) } // the duties are made after the modules
 	if n.jetStream == nil || !n.hasPeers() {
 		return m
@@ -29,7 +33,12 @@ func (n *Node) wireWitness() (m module) {
 	})
 	if n.witness != nil {
 		m.loops = append(m.loops, func(ctx context.Context) error {
+			alarms.Report(health.Use{Kind: alarm.Witness}) // ends the alarm of an earlier process
 			n.warnWithoutWitness(n.witness.Run(ctx, n.toFleet))
+			for ; ctx.Err() == nil; retry.Sleep(ctx, 5*time.Minute) { // an alarm ends unless it is repeated
+				alarms.Report(health.Use{Kind: alarm.Witness, Status: "lost", Certain: true})
+			}
+
 			return nil
 		})
 	}

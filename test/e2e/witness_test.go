@@ -275,6 +275,10 @@ func TestWithoutProofTheLeaseLapses(t *testing.T) {
 		"killed after its witness": func(p *running) {
 			p.witness().signal(unix.SIGKILL)
 			p.await(fleetLimit, "level=WARN msg=witness_lost")
+			p.await(fleetLimit, "msg=alarm_raised")
+			if out := p.must(nil, "fleet"); !strings.Contains(out, "has lost its witness") {
+				p.t.Errorf("the fleet shows no alarm:\n%s", out)
+			}
 			p.must(nil, "send", "clerk", "--wait")
 			p.Kill()
 		},

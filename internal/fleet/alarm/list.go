@@ -13,10 +13,13 @@ import (
 // ApprovedCall is the kind of the alarm about a Call. Its Name is the tool.
 const ApprovedCall health.Kind = "approved_call"
 
+// Witness is the kind of the alarm about a node that has lost its witness.
+const Witness health.Kind = "witness"
+
 // Kinds lists the kinds of alarms.
 var Kinds = []health.Kind{
 	health.Provider, health.Server, health.Service, health.Mailbox, health.Channel, health.Secret, health.Disk, health.Repository,
-	health.LogServer, health.Mail, health.Duty, health.Certificate, ApprovedCall,
+	health.LogServer, health.Mail, health.Duty, health.Certificate, Witness, ApprovedCall,
 }
 
 // An Alarm is what people are shown.
@@ -100,6 +103,8 @@ func (a Alarm) Text() string {
 		return "the duty " + name + " " + a.Status
 	case health.Certificate:
 		return "its certificate in " + a.Name + " " + a.Status
+	case Witness:
+		return "it has lost its witness, so its seats would move slowly after a crash; restart it when it suits you"
 	case ApprovedCall:
 		if a.Call.Unknown {
 			return fmt.Sprintf("it is not known whether the call of %s that %s approved was made", a.Name, a.Call.Approver)
