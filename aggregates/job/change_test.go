@@ -46,10 +46,10 @@ func TestOnlyADenialIsTakenWhileAnInterruptedCallCanTakeEffect(t *testing.T) {
 	for _, verb := range []job.Verb{job.Approve, job.Change, job.Deny} {
 		d := job.Decision{Verb: verb, By: "ada", Admin: true, Text: `{"eur":50}`}
 		_, changed, err := job.Decide(j, d, false, now)
-		if denies := verb == job.Deny; changed != denies || errcode.Is(err, errcode.WrongState) == denies {
+		if denies := verb == job.Deny; errcode.Is(err, errcode.WrongState) == denies || changed != denies {
 			t.Errorf("%s before the time: changed is %v, and the error is %v", verb, changed, err)
 		}
-		if _, changed, err := job.Decide(j, d, false, j.ApproveAfter); !changed || err != nil {
+		if _, changed, err := job.Decide(j, d, false, j.ApproveAfter); err != nil || !changed {
 			t.Errorf("%s at the time: changed is %v, and the error is %v", verb, changed, err)
 		}
 	}

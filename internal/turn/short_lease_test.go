@@ -108,6 +108,10 @@ func (s *till) boot(id string) *nodetest.Node {
 	paid := tool.Tool{Name: "shop__paid", Args: pay.Args, Hints: json.RawMessage(`{"readOnlyHint":true}`), Timeout: payTimeout}
 	n := nodetest.Start(s.t.Context(), s.Fleet, id, func(_ *nodetest.Node, g *node.Given) {
 		g.WitnessDigest = events.WitnessDigest("the secret of " + id)
+		g.LockDigest = events.RowKey("the lock of " + id)
+		if s.first != nil && s.first.ID == id {
+			g.Predecessors = []events.Incarnation{s.first.Self}
+		}
 		g.Tools = []tool.Tool{tool.OfServer(pay, s.pay), tool.OfServer(paid, s.showPaid)}
 		g.Runner = func(company.Role) runner.Runner {
 			return modelrunner.Model{Chat: s.model.Chat("m"), Task: "Sell.", Timeout: time.Hour}
