@@ -191,7 +191,7 @@ func (q queryResolver) attemptsAt(ctx context.Context, handle, id string) ([]ste
 	return attempts, err
 }
 
-// markSuperseded corrects the end of an attempt whose mail has the completion of another. An attempt records its end
+// markSuperseded marks a finished attempt if another one has completed its mail. An attempt records its end
 // first, so its node may die before the completion, or lose the race for it.
 func markSuperseded(ctx context.Context, a steps.Attempt) {
 	end, _ := a.End()

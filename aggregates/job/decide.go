@@ -184,8 +184,8 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 
 // TooEarly tells the person who decides j why it takes no approval before ApproveAfter.
 func TooEarly(j Record) string {
-	return "an interrupted call can take effect until " + j.ApproveAfter.UTC().Format(time.RFC3339) +
-		", so you can approve only after that. Check then whether it did"
+	return "you can approve only after " + j.ApproveAfter.UTC().Format(time.RFC3339) +
+		", because an interrupted call can take effect until then; a check from before that time may miss it"
 }
 
 func cancel(j Record, d Decision, inFlight bool, now time.Time) (Record, bool, error) {

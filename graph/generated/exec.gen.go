@@ -12824,7 +12824,7 @@ type Attempt {
   began: Time!
   "How many steps it has made."
   stepCount: Int!
-  "How it ended, such as completed, suspended or failed; null while it runs, and if its node died."
+  "How it ended, such as completed, suspended, failed or superseded; null while it runs, and if its node died."
   outcome: String
   "How long it took; null if outcome is."
   took: Duration
@@ -13206,7 +13206,7 @@ enum WaitingMailState {
   READ
   "A turn was started on it and has not ended, as far as the cursor tells."
   RUNNING
-  "Turns on it failed; it comes again."
+  "Its last attempt failed; it comes again."
   FAILED
   "It is held behind a run."
   HELD

@@ -171,7 +171,7 @@ type Attempt struct {
 	Began time.Time `json:"began"`
 	// How many steps it has made.
 	StepCount int `json:"stepCount"`
-	// How it ended, such as completed, suspended or failed; null while it runs, and if its node died.
+	// How it ended, such as completed, suspended, failed or superseded; null while it runs, and if its node died.
 	Outcome *string `json:"outcome"`
 	// How long it took; null if outcome is.
 	Took *Elapsed `json:"took"`
@@ -3972,7 +3972,7 @@ const (
 	WaitingMailStateRead WaitingMailState = "READ"
 	// A turn was started on it and has not ended, as far as the cursor tells.
 	WaitingMailStateRunning WaitingMailState = "RUNNING"
-	// Turns on it failed; it comes again.
+	// Its last attempt failed; it comes again.
 	WaitingMailStateFailed WaitingMailState = "FAILED"
 	// It is held behind a run.
 	WaitingMailStateHeld WaitingMailState = "HELD"

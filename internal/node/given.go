@@ -116,6 +116,7 @@ type Given struct {
 	server        *server.Server    // nil on an external broker
 	jetStream     *broker.JetStream // Store, unless that is in memory
 	witness       *witness.Witness  // nil for none
+	witnessLost   bool              // it should have one, which has not started
 	certificates  certs.Set
 	tracer        tracing.Tracer
 	spoolDir      string // for backups

@@ -31,10 +31,12 @@ func (n *Node) wireWitness(alarms *alarm.Board) (m module) {
 			}
 		})
 	})
-	if n.witness != nil {
+	if n.witness != nil || n.witnessLost {
 		m.loops = append(m.loops, func(ctx context.Context) error {
-			alarms.Report(health.Use{Kind: alarm.Witness}) // ends the alarm of an earlier process
-			n.warnWithoutWitness(n.witness.Run(ctx, n.toFleet))
+			if n.witness != nil {
+				alarms.Report(health.Use{Kind: alarm.Witness}) // ends the alarm of an earlier process
+				n.warnWithoutWitness(n.witness.Run(ctx, n.toFleet))
+			}
 			for ; ctx.Err() == nil; retry.Sleep(ctx, 5*time.Minute) { // an alarm ends unless it is repeated
 				alarms.Report(health.Use{Kind: alarm.Witness, Status: "lost", Certain: true})
 			}
@@ -73,6 +75,7 @@ func (m *machine) startWitness(context.Context) (err error) {
 		m.closers = append(m.closers, m.witness.Dismiss)
 	} else if !errors.Is(err, errors.ErrUnsupported) {
 		m.warnWithoutWitness(err)
+		m.witnessLost = true
 	}
 
 	return nil
@@ -85,6 +88,7 @@ func (m *machine) awaitWitness(context.Context) (err error) {
 	if m.WitnessDigest, err = m.witness.Digest(); err != nil {
 		m.warnWithoutWitness(err)
 		m.witness = nil
+		m.witnessLost = true
 	}
 
 	return nil

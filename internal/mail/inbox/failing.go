@@ -15,8 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker/follow"
 )
 
-// Failure is aggregates.Failure as people are told of it. Mail whose newest attempt has ended in a wait is not failing
-// merely because a node was lost during an earlier one.
+// Failure is aggregates.Failure, but ignores the attempts that were cut off if their mail now waits.
 func Failure(c events.CursorSnapshot, seq uint64) (_ events.FailedAttempt, found bool) {
 	c.Tried = slices.DeleteFunc(slices.Clone(c.Tried), func(t events.Tried) bool {
 		open, _ := aggregates.OpenMail(c.Open, t.Seq)
