@@ -17,6 +17,7 @@ func TestACursorNeverForgetsAMarker(t *testing.T) {
 	for _, cmd := range []aggregates.CursorCommand{
 		aggregates.AttemptMail{Epoch: 1, Owner: owner, Mail: life, Seqs: []uint64{5}},
 		aggregates.SettleMail{Epoch: 1, Owner: owner, Mail: life, Ack: []uint64{5}},
+		aggregates.SettleMail{Epoch: 1, Owner: owner, Mail: life, Ack: []uint64{9}},
 		aggregates.HoldMail{Epoch: 1, Owner: owner, Mail: life, Run: "r", Seqs: []uint64{5}},
 		aggregates.AdvanceMail{Epoch: 1, Owner: owner, Mail: life, Attempt: []uint64{5}},
 	} {
