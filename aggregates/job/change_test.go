@@ -64,3 +64,13 @@ func TestTheTimeWithoutApprovalsIsNotCounted(t *testing.T) {
 	}
 
 }
+
+// The turn that asked has outlasted the interrupted call.
+func TestAPersonHasHerWholeTimeIfApprovalsWerePossibleAtOnce(t *testing.T) {
+	_, j, _ := fresh()
+	j.Since = now
+	j.ApproveAfter = now.Add(-time.Hour)
+	if got := job.Deadline(j, time.Minute); !got.Equal(now.Add(time.Minute)) {
+		t.Errorf("a minute after %v is at %v", now, got)
+	}
+}

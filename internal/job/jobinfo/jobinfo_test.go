@@ -147,6 +147,17 @@ func TestTheWarningOfAWaitingApprovalIsAMark(t *testing.T) {
 	}
 }
 
+func TestAnApprovedCallHasNoWarning(t *testing.T) {
+	j := approvalOf("new")
+	j.State = events.JobReady
+	j.Approved = true
+	j.Why = approval.TriedBefore(requested, events.CallUnknown)
+	j.ApproveAfter = requested.Add(time.Minute)
+	if got, err := readerOf(jobs{all: []job.Record{j}}, ledger{}).Marks(t.Context(), j); err != nil || got != nil {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
 type recorded []events.TurnStep
 
 func (r recorded) Work(context.Context, string, string, string) ([]steps.Attempt, error) {
