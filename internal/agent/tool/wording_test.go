@@ -150,6 +150,17 @@ func TestOneDenialGetsAProgramPastATimestamp(t *testing.T) {
 	}
 }
 
+// The run has repeated the fee exactly, so the denied call cannot be that.
+func TestAClosedCallWithAnotherTextCostsNoFurtherDenial(t *testing.T) {
+	w := &work{made: map[string]int{}}
+	w.reword = func(deed string) string { return map[string]string{"a": `{"memo":"fee %[1]s"}`, "b": apart}[deed] }
+	w.crash("a b")
+
+	if end, runs := w.finish(t, always("ab")); end != "done" || runs != 2 || w.wrong != nil {
+		t.Errorf("%q after %d runs; wrong: %q", end, runs, w.wrong)
+	}
+}
+
 // A program means three calls, and takes any order and any of its texts in each run. The texts name a deed by a number, by a word,
 // or in both ways. Whatever they are, each answer is true, and the program ends. With one text, it is never refused.
 func TestSeedsOfProgramsThatReword(t *testing.T) {
