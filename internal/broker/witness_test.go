@@ -3,6 +3,8 @@ package broker_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"net"
 	"sync"
 	"testing"
 	"time"
@@ -48,4 +50,48 @@ func TestOnlyNodesTellOfAnEnd(t *testing.T) {
 			t.Errorf("the node has heard %q", secret)
 		}
 	}
+}
+
+// A client whose server hangs up tries the addresses that it has advertised, and would give them the credentials.
+func TestAWitnessDialsOnlyTheAddressesThatItWasGiven(t *testing.T) {
+	t.Parallel()
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	listen := func() net.Listener {
+		l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = l.Close() })
+
+		return l
+	}
+	given, advertised := listen(), listen()
+
+	running.Go(func() {
+		if conn, err := advertised.Accept(); err == nil {
+			t.Error("the witness has dialled an advertised address")
+			_ = conn.Close()
+		}
+	})
+
+	running.Go(func() {
+		defer func() { _ = given.Close() }()
+		_ = broker.TellEnd(t.Context(), broker.ConnectConfig{URLs: []string{"nats://" + given.Addr().String()}}, "secret") // it tries until the test ends
+	})
+
+	accept := func() net.Conn {
+		conn, err := given.Accept()
+		if err != nil {
+			t.Fatal("the witness has given up: ", err)
+		}
+
+		return conn
+	}
+
+	first := accept()
+	_, _ = fmt.Fprintf(first, `INFO {"proto":1,"connect_urls":[%q]}`+"\r\n", advertised.Addr())
+	_, _ = first.Read(make([]byte, 1)) // the witness has read that
+	_ = first.Close()
+	_ = accept().Close() // it has tried all others by now
 }
