@@ -17,6 +17,10 @@ var lookalikes = map[string]func(*shop){
 		s.release()
 		s.add(s.callRow("r"), s.resume("r", `{"order": "A-17", "eur": 90}`), s.resume("r", `{"order": "A-17", "eur": 90}`))
 	},
+	"a fenced lease is taken over once it has lapsed": func(s *shop) {
+		fenced := s.put(events.LeaseFenced{Lease: dev, Epoch: 1, Owner: alpha, Reason: "sick", By: "ops"})
+		s.put(takenOver(dev, 2, beta, events.Over{Epoch: 1, Owner: alpha, LastSeq: fenced, Unseen: lapsed}))
+	},
 	"calls that rules allow": func(s *shop) {
 		s.ruled(over + `require_approval}], bind: {shop__refund: {order: requester.user}}`)
 		s.release()

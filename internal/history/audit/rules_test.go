@@ -99,3 +99,38 @@ func TestARepeatAfterADecisionNeedsNoApproval(t *testing.T) {
 		}
 	}
 }
+
+// Each case ends with a step that has a result without an approval, in the work m2.
+func TestWhatAStepWithoutAnApprovalMayHaveRepeated(t *testing.T) {
+	denies := []string{"approve: [shop__refund]", over + `deny}]`}
+	approved := func(s *shop) { s.release(); s.add(s.resume("r", refundArgs)) }
+	required := func(s *shop) { s.revise() }
+	madeFreely := func(s *shop) { s.add(s.attempt("r", "m1", refundStep(refundArgs, false))); s.revise() }
+
+	for name, c := range map[string]struct {
+		first             []string // replacements in revision 1
+		before            func(*shop)
+		replayed          bool
+		attempt           int
+		violations, notes int
+	}{
+		"a replay of an approved call":         {nil, approved, true, 1, 0, 0},
+		"an approved call that is made again":  {nil, approved, false, 1, 1, 0},
+		"a replay of another work's free call": {noApproval, madeFreely, true, 1, 0, 1},
+		"a replay that every revision denies":  {denies, func(*shop) {}, true, 1, 1, 0},
+		"a retry that every revision denies":   {denies, func(*shop) {}, false, 2, 1, 0},
+		"a retry of a call that was free":      {noApproval, required, false, 2, 0, 1},
+		"a retry that always needed approval":  {nil, required, false, 2, 1, 0},
+	} {
+		s := newShopWith(c.first...)
+		c.before(s)
+		notes := len(s.check().Notes)
+
+		step := refundStep(refundArgs, false)
+		step.Replayed = c.replayed
+		s.add(with(s.attempt("r2", "m2", step), func(e *events.TurnRecorded) { e.Attempt = c.attempt }))
+		if got := s.check(); len(got.Violations) != c.violations || len(got.Notes)-notes != c.notes {
+			t.Errorf("%s: the violations are %q, and the notes %q", name, got.Violations, got.Notes)
+		}
+	}
+}

@@ -28,9 +28,12 @@ type shop struct {
 	holder   events.Incarnation
 }
 
-func newShop() *shop {
+func newShop() *shop { return newShopWith() }
+
+// newShopWith is newShop with these replacements in revision 1.
+func newShopWith(oldnew ...string) *shop {
 	s := &shop{history: newHistory(), epoch: 1, holder: alpha}
-	s.revise()
+	s.revise(oldnew...)
 	s.put(claimed(node, 1, alpha))
 	s.put(claimed(dev, 1, alpha))
 	s.put(events.EstateAnchored{Generation: 1, CreatedAt: "then"})
