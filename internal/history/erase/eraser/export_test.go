@@ -33,6 +33,12 @@ func (e *Eraser) RemoveTwice(ctx context.Context, id string) error {
 	return errors.Join(s.remove(ctx, id, nil, nil), s.remove(ctx, id, nil, nil))
 }
 
+// TwoRounds takes the steps of two rounds, as drive does when it finds more.
+func (e *Eraser) TwoRounds(ctx context.Context, id string) error {
+	s := e.newScan(finder.NewSet(nil, nil), events.EraseSender, "digest", "")
+	return errors.Join(s.insist(ctx, id, nil), s.insist(ctx, id, nil))
+}
+
 // Search reads the streams for what belongs to an erasure. After an error it goes on once, as insist does.
 func (e *Eraser) Search(ctx context.Context, id string) ([]finder.Trace, error) {
 	set, err := e.recorded(ctx, id)

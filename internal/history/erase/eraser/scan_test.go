@@ -114,7 +114,8 @@ func TestOnlyASearchThatDecidesWritesMarkers(t *testing.T) {
 		_, err := e.Find(t.Context(), "slack:kim", func(string) bool { return false })
 		wantMarkers("an export", err, 0)
 		wantMarkers("a round's steps", e.RemoveTwice(t.Context(), "era-1"), 1)
-		wantMarkers("the erasure", eraser.Drive(e, t.Context(), "era-1"), 2)
-		wantMarkers("a late search", e.CatchUp(t.Context(), "era-1"), 3)
+		wantMarkers("two rounds", e.TwoRounds(t.Context(), "era-1"), 3) // people may have replied before each stop
+		wantMarkers("the erasure", eraser.Drive(e, t.Context(), "era-1"), 4)
+		wantMarkers("a late search", e.CatchUp(t.Context(), "era-1"), 5)
 	})
 }
