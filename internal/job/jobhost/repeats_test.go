@@ -239,3 +239,66 @@ func TestAProgramReadsTheMailThatJoinedAPossibleRepeat(t *testing.T) {
 		r.wantResume(id, `"joined":{"events":[{"id":"q2"`)
 	})
 }
+
+// The agent's author has asked for this approval, so the program expects its result.
+func TestAPossibleRepeatThatNeedsApprovalAnywayDoesNotRunAgain(t *testing.T) {
+	for keys, reason := range map[string]string{
+		`approve: [shop__pay]`: "approval required: job-",
+		`rules: [{tool: shop__pay, when: "args.part == 'rest'", then: require_approval, reason: it is large}]`: "it is large",
+	} {
+		withRig(t, 15*time.Second, func(r *rig) {
+			var tried atomic.Bool
+			r.tools = []tool.Tool{tool.New("shop__pay", "Pays.", true, func(ctx context.Context, _ tool.Call, _ instalment) (any, error) {
+				tried.Store(true)
+				<-ctx.Done()
+
+				return nil, ctx.Err()
+			})}
+
+			var told atomic.Value
+			r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
+				if !tried.Load() {
+					return makeCall(ctx, calls, `shop__pay {"part":"deposit"}`)
+				}
+				if req.Resume == nil {
+					told.Store(fmt.Sprint(makeCall(ctx, calls, `shop__pay {"part":"rest"}`)))
+				}
+
+				return nil
+			})
+
+			r.takeOver()
+			r.ask("q1")
+			r.until("the payment is under way", tried.Load)
+			r.apply(strings.Replace(rigCompany, "approve: [send]", keys, 1))
+			r.takeOver()
+
+			id := r.jobAfter("q1")
+			if got := fmt.Sprint(told.Load()); !strings.Contains(got, reason) || !strings.Contains(r.job(id).Why, "deposit") {
+				r.t.Errorf("with %s, the program is told %q, and the person %q", keys, got, r.job(id).Why)
+			}
+			r.must(r.decide(id, job.Deny))
+			r.wantResume(id, `"outcome":"denied"`)
+		})
+	}
+}
+
+// A revision has freed the tool, so the second call waits only because the first does.
+func TestACallThatWaitsForAnotherJobIsNoPossibleRepeat(t *testing.T) {
+	onOneNode(t, func(r *rig) {
+		r.suspend("q1", callPay)
+		r.apply(strings.Replace(rigCompany, "approve: [send]", "approve: []", 1))
+		r.Advance(r.TTL)
+
+		var told atomic.Value
+		r.onTurn(func(ctx context.Context, _ runner.Request, calls runner.Calls) error {
+			told.Store(fmt.Sprint(makeCall(ctx, calls, callPay)))
+			return nil
+		})
+		r.ask("q2")
+		r.completion("q2")
+		if got := fmt.Sprint(told.Load()); !strings.HasPrefix(got, "approval required: job-") {
+			r.t.Errorf("the program is told %q", got)
+		}
+	})
+}
