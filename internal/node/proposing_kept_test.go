@@ -122,9 +122,11 @@ func TestASchedulesNextRunStartsFromTheFailedOne(t *testing.T) {
 }
 
 // A holder of 0.6.0 would drop Checkpoint.Inherited and From, without which an erasure misses the next run.
-func TestNoJobStartsFromAnothersWorkBelowLevelSeven(t *testing.T) {
+// atLevelSix returns what founds the fleet of a keepingDesk at that feature level.
+func atLevelSix() func(*testing.T, *node.Given) {
 	var founded sync.Once
-	atLevelSix := func(t *testing.T, g *node.Given) {
+
+	return func(t *testing.T, g *node.Given) {
 		t.Helper()
 		founded.Do(func() {
 			leveltest.Found(t, g.Store, level.Six)
@@ -137,7 +139,16 @@ func TestNoJobStartsFromAnothersWorkBelowLevelSeven(t *testing.T) {
 			}
 		})
 	}
+}
 
+func TestAJobStartsFromItsOwnWorkBelowLevelSeven(t *testing.T) {
+	atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
+		d.save(1, earlyWork)
+		d.expectRetry(d.retryAfter(d.dropSandbox), "main", earlyWork, "")
+	}, atLevelSix())
+}
+
+func TestNoJobStartsFromAnothersWorkBelowLevelSeven(t *testing.T) {
 	atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
 		d.revise("poll: 5s", "poll: 5s, propose: true")
 		d.cancel()
@@ -148,7 +159,7 @@ func TestNoJobStartsFromAnothersWorkBelowLevelSeven(t *testing.T) {
 
 		d.propose("t2", "chat:kim", "deps")
 		d.expectRetry(d.current(), "main", "", job.AfreshLevel)
-	}, atLevelSix)
+	}, atLevelSix())
 }
 
 func TestASchedulesNextRunGetsNoRefusedWork(t *testing.T) {
