@@ -74,7 +74,7 @@ func (e *ExitError) what() string {
 			"look for the kernel's out-of-memory messages", e.Program)
 	case e.Signal != 0:
 		return fmt.Sprintf("%s was ended by signal %d (%v), which the node did not send; "+
-			"look for a crash or the kernel's out-of-memory messages", e.Program, e.Signal, e.Signal)
+			"look for a crash, the kernel's out-of-memory messages, or a pause of the node that outlasted the seat's lease", e.Program, e.Signal, e.Signal)
 	case e.Code == 0:
 		return fmt.Sprintf("%s exited with 0 but never wrote a done or failed line; "+
 			"let it print one as its last line and flush its output", e.Program)
