@@ -151,7 +151,7 @@ func TestAPersonDecidesAboutACallThatMayHaveBeenMade(t *testing.T) {
 				d.start("b")
 
 				next := d.completion("m").Next
-				d.graphql(`{jobs(states: [WAITING]) {edges {node {marks {kind text}}}}}`, `SAME_CALL_MADE.*the same call at .* unknown.*Deny it only if it is an earlier call of this work`)
+				d.graphql(`{jobs(states: [WAITING]) {edges {node {marks {kind text}}}}}`, `SAME_CALL_MADE.*the same call at .* unknown.*Deny it only if an earlier call has done the same`)
 				d.decide(decision + `(id: %q, reason: "I have looked")`)
 				if c := d.completion(next); c.Outcome != want.outcome || c.Attempts != 1 || d.paid.Load() != want.paid {
 					t.Errorf("%s after %d attempts and %d refunds: %s", c.Outcome, c.Attempts, d.paid.Load(), c.Why)

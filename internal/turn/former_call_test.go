@@ -342,8 +342,8 @@ func TestAnEarlyDenialDoesNotEndTheWait(t *testing.T) {
 
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.reworded == 0 {
-			t.Error("the model has not asked again")
+		if s.reworded == 0 || !strings.Contains(s.told, "an earlier call has already done this") {
+			t.Errorf("the model has asked again %d times, after it was told %q", s.reworded, s.told)
 		}
 	})
 }

@@ -155,6 +155,7 @@ func (s *till) answer(r modeltest.Request) modeltest.Answer {
 		return modeltest.Answer{Text: "One moment, please.", Fault: modeltest.Stalled}
 	case s.insist && strings.Contains(last.Content, "denied"):
 		s.reworded++
+		s.told += last.Content
 		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__pay", Args: fmt.Sprintf(`{"memo":"try %d"}`, s.reworded)}}}
 	case last.Role == llm.Tool && last.Content != "false":
 		return modeltest.Answer{Text: "step " + last.Content}

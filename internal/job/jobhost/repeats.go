@@ -20,6 +20,9 @@ import (
 // maxOpenValues bounds the arguments and results that a job keeps, in bytes. A person decides about the repeat of a call without one.
 const maxOpenValues = 1 << 20
 
+// repeatNote tells an agent what the denial of a possible repeat means. A model would else tell the customer that it has failed.
+const repeatNote = "Not made again: a person has denied this call as a repeat, so an earlier call has already done this."
+
 // keepOpen returns what the turn that continues the work must know, so that it repeats no call.
 //
 // An agent need not expect the approval of a possible repeat. Unless the node keeps its conversation, it then begins

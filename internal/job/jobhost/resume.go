@@ -273,6 +273,9 @@ func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage,
 	if j.Why != "" {
 		data["why"] = j.Why
 	}
+	if a.repeats.Doubted && j.Outcome == events.JobDenied && !j.Decided.IsZero() && j.Tool != tool.NameAsk { // a lapse says nothing
+		data["note"] = repeatNote
+	}
 	if len(a.later.Events) > 0 {
 		data["joined"] = a.later
 	}

@@ -85,9 +85,9 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 	case kind.Judged:
 		j.Why = a.madeBefore(j.Tool, e)
 		j.ApproveAfter = a.turn.UnderWayUntil
-		if a.runsAgain(e) && j.Tool != tool.NameAsk {
-			j.Why += ". Approve this call if it was not made. Deny it only if it is an earlier call of this work, in these or in other words; the program then " +
-				"runs again. To stop the call for any other reason, end the work with `tenure job cancel`"
+		if a.doubt.Only && j.Why != "" && j.Tool != tool.NameAsk {
+			j.Why += ". Approve this call if it is still needed. Deny it only if an earlier call has done the same, because the agent then " +
+				"takes it as done. To stop it for any other reason, use `tenure job cancel`"
 		}
 		j.Version = a.turn.About.Version()
 	}

@@ -58,6 +58,7 @@ func TestEachOutcomeOfAJob(t *testing.T) {
 		{"made, and too large", approval(`"outcome":"made","why":"too large"`), "*made*not kept*", "shop__refund"},
 		{"changed", approval(`"outcome":"made","requested_args":{"eur":9},"value":` + envelope("refunded")), `«*changed*{"eur":5}*»refunded`, "changed"},
 		{"denied", approval(`"outcome":"denied","why":"No photo."`), "*denied*No photo.", "shop__refund"},
+		{"denied as a repeat", approval(`"outcome":"denied","note":"Done before.","why":"In the shop."`), "Done before.*In the shop.", "shop__refund"},
 		{"denied without a reason", approval(`"outcome":"denied"`), "*denied*.", "shop__refund"},
 		{"failed", approval(`"outcome":"failed","why":"no such order"`), "error: no such order", "shop__refund"},
 		{"unknown", approval(`"outcome":"unknown"`), "*not known*", "shop__refund"},

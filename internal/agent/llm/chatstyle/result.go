@@ -134,10 +134,10 @@ func (o outcome) result() (string, []llm.Image) {
 	switch {
 	case o.Outcome == "": // what is left may be the arguments, which are no result
 		return "It has ended, but its outcome is not kept.", nil
+	case o.Kind == events.JobConversation, o.Outcome == string(events.JobDenied) && o.Note != "":
+		return because(o.Note, o.Why), nil
 	case o.Kind == events.JobApproval:
 		return o.pastCall.result()
-	case o.Kind == events.JobConversation:
-		return because(o.Note, o.Why), nil
 	case o.Outcome == string(events.JobAnswered):
 		return cmp.Or(strings.TrimSpace(o.Reply), "It was answered, but the answer is not kept."), nil
 	case o.Kind == events.JobQuestion:
