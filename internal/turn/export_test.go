@@ -117,6 +117,8 @@ func CappedUntil(handle string, until time.Time) *Inboxes {
 var (
 	WorkOf      = workOf
 	BlankErased = (*Worker).blankErased
+
+	DropKnownToJob = (*Turn).dropKnownToJob
 )
 
 // NewAbout returns what keeps the reports of a runner's agent, if w allows them.

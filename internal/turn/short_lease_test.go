@@ -52,6 +52,8 @@ type till struct {
 	landed bool       // shop__paid shows a payment
 
 	reworded int // how often the model has asked again after a denial
+
+	script []modeltest.Answer // what the model answers next, in place of the above
 }
 
 // atTill runs a test with each scheduler. It begins when the call is under way.
@@ -63,6 +65,19 @@ func atTill(t *testing.T, keys string, test func(*testing.T, *till)) {
 // atTillIn is atTill with the order in that conversation.
 func atTillIn(t *testing.T, conversation, keys string, test func(*testing.T, *till)) {
 	t.Helper()
+	atIdleTill(t, keys, func(t *testing.T, s *till) {
+		sayIn(t, s.Fleet, conversation, "order")
+		if strings.Contains(keys, "approve") {
+			s.approve(s.first)
+		}
+		s.Until(func() bool { return s.made() == "under way" })
+		test(t, s)
+	})
+}
+
+// atIdleTill is atTill before any mail.
+func atIdleTill(t *testing.T, keys string, test func(*testing.T, *till)) {
+	t.Helper()
 	t.Parallel()
 	for name, concurrency := range map[string]int{"serial": 1, "lanes": 4} {
 		t.Run(name, func(t *testing.T) {
@@ -73,11 +88,6 @@ func atTillIn(t *testing.T, conversation, keys string, test func(*testing.T, *ti
 				s.apply(keys)
 				s.first = s.boot("a")
 				s.Until(func() bool { return len(s.first.Held()) == 1 })
-				sayIn(t, s.Fleet, conversation, "order")
-				if strings.Contains(keys, "approve") {
-					s.approve(s.first)
-				}
-				s.Until(func() bool { return s.made() == "under way" })
 				test(t, s)
 			})
 		})
@@ -106,13 +116,15 @@ func (s *till) apply(keys string) {
 func (s *till) boot(id string) *nodetest.Node {
 	pay := tool.Tool{Name: "shop__pay", Args: map[string]any{"type": "object"}, Outside: true, Hints: json.RawMessage(`{}`), Timeout: payTimeout}
 	paid := tool.Tool{Name: "shop__paid", Args: pay.Args, Hints: json.RawMessage(`{"readOnlyHint":true}`), Timeout: payTimeout}
+	ship := pay
+	ship.Name = "shop__ship"
 	n := nodetest.Start(s.t.Context(), s.Fleet, id, func(_ *nodetest.Node, g *node.Given) {
 		g.WitnessDigest = events.WitnessDigest("the secret of " + id)
 		g.LockDigest = events.RowKey("the lock of " + id)
 		if s.first != nil && s.first.ID == id {
 			g.Predecessors = []events.Incarnation{s.first.Self}
 		}
-		g.Tools = []tool.Tool{tool.OfServer(pay, s.pay), tool.OfServer(paid, s.showPaid)}
+		g.Tools = []tool.Tool{tool.OfServer(pay, s.pay), tool.OfServer(paid, s.showPaid), tool.OfServer(ship, s.showPaid)}
 		g.Runner = func(company.Role) runner.Runner {
 			return modelrunner.Model{Chat: s.model.Chat("m"), Task: "Sell.", Timeout: time.Hour}
 		}
@@ -146,6 +158,11 @@ func (s *till) decideOn(n *nodetest.Node, c events.TurnCompleted, verb string) e
 func (s *till) answer(r modeltest.Request) modeltest.Answer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if script := s.script; len(script) > 0 {
+		s.script = script[1:]
+		return script[0]
+	}
+
 	var turn struct {
 		Events []struct{ ID string }
 		Before []tool.Past `json:"before"`
