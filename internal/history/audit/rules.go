@@ -43,8 +43,7 @@ func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *r
 	withApproval := s
 	withApproval.Approved = true
 	mayHaveHad := func() bool {
-		mayRepeat := s.Replayed || e.Attempt > 1
-		return (s.Replayed && allowed(withApproval, 1, started)) || (mayRepeat && allowed(s, 1, started))
+		return (s.Replayed && allowed(withApproval, 1, started)) || (e.Attempt > 1 && allowed(s, 1, started))
 	}
 
 	switch {
