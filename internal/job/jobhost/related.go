@@ -203,6 +203,9 @@ func (a *attempt) madeBefore(name string, e turn.TurnEnd) string {
 		calls = slices.Concat(r.Calls, calls)
 	}
 	for _, p := range slices.Backward(calls) {
+		if p.Outcome == events.CallFailed && len(open) > 0 { // a reworded call may have succeeded since
+			continue
+		}
 		if cmp.Or(p.Same, tool.SameCall(p.Tool, p.Args)) == same {
 			return approval.TriedBefore(p.At, p.Outcome)
 		}

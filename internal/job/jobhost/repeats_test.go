@@ -2,6 +2,7 @@ package jobhost_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -299,6 +300,35 @@ func TestACallThatWaitsForAnotherJobIsNoPossibleRepeat(t *testing.T) {
 		r.completion("q2")
 		if got := fmt.Sprint(told.Load()); !strings.HasPrefix(got, "approval required: job-") {
 			r.t.Errorf("the program is told %q", got)
+		}
+	})
+}
+
+func TestAFailedCallHidesNoRewordedOneThatMayHavePaid(t *testing.T) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		var tried atomic.Int64
+		r.tools = []tool.Tool{tool.New("pay", "Pays.", true, func(ctx context.Context, _ tool.Call, _ instalment) (any, error) {
+			if tried.Add(1) == 1 {
+				return nil, errors.New("no such part")
+			}
+			<-ctx.Done()
+
+			return nil, ctx.Err()
+		})}
+		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
+			if err := makeCall(ctx, calls, `pay {"part":"rset"}`); req.Attempt > 1 {
+				return err
+			}
+
+			return makeCall(ctx, calls, `pay {"part":"rest"}`)
+		})
+
+		r.takeOver()
+		r.ask("q1", callAsk)
+		r.until("the second payment is under way", func() bool { return tried.Load() == 2 })
+		r.takeOver()
+		if why := r.job(r.jobAfter("q1")).Why; !strings.Contains(why, `"rest"`) {
+			r.t.Errorf("the warning is %q", why)
 		}
 	})
 }
