@@ -66,7 +66,7 @@ func TestTheTimeWithoutApprovalsIsNotCounted(t *testing.T) {
 }
 
 // The turn that asked has outlasted the interrupted call.
-func TestAPersonHasHerWholeTimeIfApprovalsWerePossibleAtOnce(t *testing.T) {
+func TestAPastApproveAfterDoesNotShortenTheDeadline(t *testing.T) {
 	_, j, _ := fresh()
 	j.Since = now
 	j.ApproveAfter = now.Add(-time.Hour)

@@ -147,7 +147,7 @@ func TestOnlyTheFirstReplyTellsOfAFormerCall(t *testing.T) {
 	})
 }
 
-func TestATenureHandsNoCallOfItsOwnOn(t *testing.T) {
+func TestATenureDoesNotPassOnItsOwnCalls(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a := deskOf(t, f, "a").up()

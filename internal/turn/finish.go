@@ -48,7 +48,7 @@ func (w *Worker) perform(ctx context.Context, a *attempt, o outcome, s step) dis
 		a.interrupt()
 		e := commands.Settlement{Nak: seqs, Free: true, Interrupted: true, Cut: a.wait.Limit > 0}
 		failure, _ := aggregates.Failure(a.box.cursor(), seqs[0])
-		failing := !failure.At.IsZero() // an attempt that was cut off has no time
+		failing := !failure.At.IsZero() // an attempt that was cut off has no timestamp
 		// Being cut short is no failure, but mail that has failed before must not go on showing that earlier cause.
 		if !e.Cut || failing || slices.Contains(o.Steps, stepAbandon) {
 			e.Why = a.wait.Why

@@ -342,7 +342,7 @@ func TestAnEarlyDenialDoesNotEndTheWait(t *testing.T) {
 
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.reworded == 0 || !strings.Contains(s.told, "an earlier call has already done this") {
+		if s.reworded == 0 || !strings.Contains(s.told, "Treat the earlier call as done") {
 			t.Errorf("the model has asked again %d times, after it was told %q", s.reworded, s.told)
 		}
 	})

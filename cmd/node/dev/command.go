@@ -56,7 +56,7 @@ func Command(version string) *cobra.Command {
 			"With --nodes N, each node is a process of its own. Node 1 listens on the port of\n" +
 			"--listen, and the others on the ports after it. The first three carry the log.\n" +
 			"DIR/node-1 has the first node's file, and the pid and addr of the process that dev\n" +
-			"has started. Kill a node, and see the others take its seats. It is not restarted.\n\n" +
+			"has started. Kill a node, and see the others take its seats. dev does not restart it.\n\n" +
 			"Ctrl-C, SIGTERM or closing the terminal ends all nodes, after they have released\n" +
 			"their seats.",
 		Example: "  tenure dev\n  tenure dev --ephemeral --listen 127.0.0.1:0\n  tenure dev --nodes 3 --data-dir ./fleet\n  tenure dev --company company.yaml",

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/internal/lib/visible"
@@ -58,7 +59,11 @@ func fields(v View, n, room int) (all []channel.Field, whole bool) {
 			add("Warning", fmt.Sprintf("and %d more", len(v.Marks)-i), prose)
 			break
 		}
-		add("Warning", mark.Text, max(prose, 160))
+		warning, advised := strings.CutSuffix(mark.Text, ". "+approval.RepeatAdvice)
+		add("Warning", warning, max(prose, 160))
+		if advised { // never shortened: Deny has another meaning here
+			add("How to decide", approval.RepeatAdvice, maxProse)
+		}
 	}
 	if v.Title != "" { // else the heading names it
 		add("Tool", v.ToolName(), maxProse)

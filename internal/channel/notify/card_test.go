@@ -302,3 +302,13 @@ func TestAnApprovalHasNoLinkOfAStranger(t *testing.T) {
 		t.Errorf("got %s", letter)
 	}
 }
+
+func TestALongWarningKeepsTheAdviceOnRepeats(t *testing.T) {
+	v := disguised()
+	v.Marks = []outcome.Mark{{Text: strings.Repeat("an earlier call ", 100) + ". " + approval.RepeatAdvice}}
+	for _, s := range notify.Card("id", []notify.View{v, v, v}).Sections {
+		if got := fieldOf(s, "How to decide"); got != approval.RepeatAdvice {
+			t.Errorf("the advice is %q", got)
+		}
+	}
+}

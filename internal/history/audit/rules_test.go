@@ -122,7 +122,7 @@ func TestWhatAStepWithoutAnApprovalMayHaveRepeated(t *testing.T) {
 		"a retry of a call that was free":      {noApproval, required, false, 2, 0, 1},
 		"a retry that always needed approval":  {nil, required, false, 2, 1, 0},
 	} {
-		s := newShopWith(c.first...)
+		s := newShop(c.first...)
 		c.before(s)
 		notes := len(s.check().Notes)
 

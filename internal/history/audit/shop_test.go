@@ -28,10 +28,8 @@ type shop struct {
 	holder   events.Incarnation
 }
 
-func newShop() *shop { return newShopWith() }
-
-// newShopWith is newShop with these replacements in revision 1.
-func newShopWith(oldnew ...string) *shop {
+// newShop returns a shop with these replacements in revision 1.
+func newShop(oldnew ...string) *shop {
 	s := &shop{history: newHistory(), epoch: 1, holder: alpha}
 	s.revise(oldnew...)
 	s.put(claimed(node, 1, alpha))

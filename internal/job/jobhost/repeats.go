@@ -20,8 +20,8 @@ import (
 // maxOpenValues bounds the arguments and results that a job keeps, in bytes. A person decides about the repeat of a call without one.
 const maxOpenValues = 1 << 20
 
-// repeatNote tells an agent what the denial of a possible repeat means. A model would else tell the customer that it has failed.
-const repeatNote = "Not made again: a person has denied this call as a repeat, so an earlier call has already done this."
+// repeatNote tells an agent what the denial of a possible repeat means. Otherwise a model would report that the call failed.
+const repeatNote = "Not made again: a person denied this call as a repeat. Treat the earlier call as done, unless their reason says otherwise."
 
 // keepOpen returns what the turn that continues the work must know, so that it repeats no call.
 //

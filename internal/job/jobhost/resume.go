@@ -273,7 +273,7 @@ func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage,
 	if j.Why != "" {
 		data["why"] = j.Why
 	}
-	if a.repeats.Doubted && j.Outcome == events.JobDenied && !j.Decided.IsZero() && j.Tool != tool.NameAsk { // a lapse says nothing
+	if a.repeats.Doubted && j.Outcome == events.JobDenied && !j.Decided.IsZero() && j.Tool != tool.NameAsk { // an expired approval proves nothing
 		data["note"] = repeatNote
 	}
 	if len(a.later.Events) > 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
@@ -86,8 +87,7 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 		j.Why = a.madeBefore(j.Tool, e)
 		j.ApproveAfter = a.turn.UnderWayUntil
 		if a.doubt.Only && j.Why != "" && j.Tool != tool.NameAsk {
-			j.Why += ". Approve this call if it is still needed. Deny it only if an earlier call has done the same, because the agent then " +
-				"takes it as done. To stop it for any other reason, use `tenure job cancel`"
+			j.Why += ". " + approval.RepeatAdvice
 		}
 		j.Version = a.turn.About.Version()
 	}
