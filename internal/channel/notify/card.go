@@ -63,6 +63,7 @@ func fields(v View, n, room int) (all []channel.Field, whole bool) {
 		add("Warning", warning, max(prose, 160))
 		if advised { // never shortened: Deny has another meaning here
 			add("How to decide", approval.RepeatAdvice, maxProse)
+			room -= n * len(approval.RepeatAdvice)
 		}
 	}
 	if v.Title != "" { // else the heading names it

@@ -154,9 +154,9 @@ func CalledBeforeRestore(at time.Time) string {
 // repeatsAt begins the warning of MayRepeat. Its words must stay too.
 const repeatsAt = "it may repeat this work's call at "
 
-// RepeatAdvice ends the warning about a call that waits only because it may be a repeat. The agent takes a denial for "done".
-const RepeatAdvice = "Approve this call if it is still needed. Deny it only if an earlier call has done the same. " +
-	"To stop it for any other reason, use `tenure job cancel`"
+// RepeatAdvice ends the warning about a call that waits only because it may be a repeat. Its words must stay too.
+const RepeatAdvice = "Approve this call if it is still needed. Deny it only if an earlier call has done the same, " +
+	"because the agent then takes it as done. To stop it for any other reason, use `tenure job cancel`"
 
 // Limits of the warning of MayRepeat: how many calls it shows, and how many bytes of their arguments in all.
 const (
