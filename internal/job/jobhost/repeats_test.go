@@ -316,7 +316,8 @@ func TestAFailedCallHidesNoRewordedOneThatMayHavePaid(t *testing.T) {
 			return nil, ctx.Err()
 		})}
 		r.onTurn(func(ctx context.Context, req runner.Request, calls runner.Calls) error {
-			if err := makeCall(ctx, calls, `pay {"part":"rset"}`); req.Attempt > 1 {
+			err := makeCall(ctx, calls, `pay {"part":"first"}`)
+			if err != nil && req.Attempt > 1 {
 				return err
 			}
 
