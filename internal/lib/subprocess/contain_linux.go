@@ -127,12 +127,12 @@ func pollEnd(fd int, deadline time.Time) bool {
 	}
 }
 
-// leaseEnd tells a keeper that the lease is over. It is a timer of the kernel, because Go's timers
+// leaseEnd tells a keeper that a deadline may have passed. It is a timer of the kernel, because Go's timers
 // stop while the machine is suspended: the program would work on beside its successor.
 type leaseEnd struct {
 	timer int
 	file  *os.File        // of timer
-	over  <-chan struct{} // gets one value
+	over  <-chan struct{} // gets a value whenever it expires
 }
 
 func newLeaseEnd() (leaseEnd, error) {
@@ -142,16 +142,23 @@ func newLeaseEnd() (leaseEnd, error) {
 	}
 	file, over := os.NewFile(uintptr(timer), "lease"), make(chan struct{}, 1)
 	go func() { // until the file is closed
-		_, _ = file.Read(make([]byte, 8))
-		over <- struct{}{}
+		for {
+			if _, err := file.Read(make([]byte, 8)); err != nil {
+				return
+			}
+			select {
+			case over <- struct{}{}:
+			default:
+			}
+		}
 	}()
 	return leaseEnd{timer, file, over}, nil
 }
 
-// set replaces the end of the lease. until is of sinceBoot.
+// set replaces the deadline. until is of sinceBoot; zero is none.
 func (l leaseEnd) set(until time.Duration) {
-	at := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(max(until, 1)))} // zero would stop it
-	_ = unix.TimerfdSettime(l.timer, unix.TFD_TIMER_ABSTIME, &at, nil)      // fails for a wrong argument only
+	at := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(until))}
+	_ = unix.TimerfdSettime(l.timer, unix.TFD_TIMER_ABSTIME, &at, nil) // fails for a wrong argument only
 }
 
 func (l leaseEnd) close() { _ = l.file.Close() }

@@ -88,7 +88,7 @@ func awaitEnd(ps []process, deadline time.Time) []process {
 	}
 }
 
-// leaseEnd tells a keeper that the lease is over. It polls, because Go's timers stop while the machine sleeps.
+// leaseEnd tells a keeper that a deadline may have passed. It polls, because Go's timers stop while the machine sleeps.
 type leaseEnd struct {
 	until chan time.Duration // closed by close
 	over  chan struct{}
@@ -106,7 +106,7 @@ func (l leaseEnd) watch() {
 	var until time.Duration // 0: not set
 	for open := true; open; {
 		var over chan struct{}
-		if until != 0 && sinceBoot() >= until {
+		if passed(until) {
 			over = l.over
 		}
 		select {
@@ -118,7 +118,7 @@ func (l leaseEnd) watch() {
 	}
 }
 
-// set replaces the end of the lease. until is of sinceBoot.
-func (l leaseEnd) set(until time.Duration) { l.until <- max(until, 1) }
+// set replaces the deadline. until is of sinceBoot; zero is none.
+func (l leaseEnd) set(until time.Duration) { l.until <- until }
 
 func (l leaseEnd) close() { close(l.until) }

@@ -117,3 +117,6 @@ var (
 	AllEnded   = allEnded
 	NewMessage = newMessage
 )
+
+// Orphan closes what the death of this process would close of the program's keeper.
+func (c *Child) Orphan() { _ = c.pipes.control.Close() }

@@ -22,7 +22,7 @@ import (
 // the node by a moment must end the node's processes.
 //
 //   - Its control pipe closes when the node dies. Over that pipe the node also tells it
-//     how long the lease of the program's seat lasts: see lease.go.
+//     how long the lease of the program's seat lasts, and its pulse: see lease.go and pause.go.
 //   - It is a child subreaper: whatever the program starts, and however it
 //     detaches (own group, own session, a double fork, an empty environment),
 //     ends up below the keeper when its parents are gone. So "no children left"
@@ -50,6 +50,7 @@ const (
 	orderTerminate = 'T'
 	orderStop      = 'S' // the same in less time, for a person
 	orderLease     = 'L' // how long the program may run
+	orderPulse     = 'P' // when to pause it
 	orderInterrupt = 'I'
 
 	statusUp     = "up"     // <pid> <start>: the program runs
@@ -103,6 +104,9 @@ type keeper struct {
 	wrapped bool // the program is bwrap, which runs the real one
 	killing bool
 	empty   bool // the kernel says there is no child left
+
+	leaseUntil, pulseUntil time.Duration // of sinceBoot; 0: none
+	paused                 map[int]bool  // what the last look has stopped, by pid; nil while the program may run
 }
 
 // serve keeps one program after another, until the node has no more.
@@ -236,7 +240,11 @@ func (k *keeper) run(changed <-chan os.Signal, orders <-chan order) {
 			case !ok:
 				orders, k.killing = nil, true
 			case order.what() == orderLease:
-				k.lease.set(order.until())
+				k.leaseUntil = order.until()
+			case order.what() == orderPulse:
+				k.pulseUntil = order.until()
+			case passed(k.pulseUntil): // it would have to run to wind up
+				k.killing = true
 			case k.program != 0 && order.what() == orderInterrupt:
 				program, _ := k.targets()
 				_ = unix.Kill(program, unix.SIGINT)
@@ -245,18 +253,22 @@ func (k *keeper) run(changed <-chan os.Signal, orders <-chan order) {
 				_ = unix.Kill(-group, unix.SIGTERM)
 				graceOver = time.After(map[byte]time.Duration{orderTerminate: termGrace, orderStop: stopGrace}[order.what()])
 			}
-		case <-k.lease.over: // another node may claim the seat now
-			k.killing = true
+		case <-k.lease.over: // the clock tells which deadline it was
 		case <-graceOver:
 			k.killing = true
 		case <-resists:
 			k.say(statusAlive)
 			pause = KillLimit
 		case <-again:
+			again = nil
 			k.reap()
 		}
 		if k.empty {
 			return
+		}
+		stale := passed(k.pulseUntil)
+		if passed(k.leaseUntil) || (stale && graceOver != nil) { // another node may claim the seat now
+			k.killing = true
 		}
 		// What outlives its program is not waited for.
 		if k.killing = k.killing || k.program == 0; k.killing {
@@ -265,6 +277,13 @@ func (k *keeper) run(changed <-chan os.Signal, orders <-chan order) {
 			}
 			k.kill()
 			again = time.After(pause)
+			continue
+		}
+		k.setAlarm(stale)
+		if !stale {
+			k.resume()
+		} else if k.paused == nil || again == nil {
+			again = time.After(k.pause())
 		}
 	}
 }
@@ -319,6 +338,9 @@ func (k *keeper) reap() {
 // kill sends SIGKILL to everything below the keeper. What is forked meanwhile is
 // found by the next call; errors show as processes that stay.
 func (k *keeper) kill() {
+	if k.paused != nil && !NotPermitted() {
+		k.signalGroups(unix.SIGKILL)
+	}
 	if k.program != 0 && !NotPermitted() {
 		// The whole group at one instant: a fork bomb gets no turn in between.
 		_ = unix.Kill(-k.program, unix.SIGKILL)

@@ -25,21 +25,26 @@ type leased struct {
 }
 
 // Renewed tells all keepers how long their programs may run. Call it after each renewal. It does not block.
-func (s *Started) Renewed() {
+func (s *Started) Renewed() { s.tellAll(orderLease, s.Lasts) }
+
+// Pulsed tells the keepers of quick owners when to pause their programs. Call it after each renewal of the pulse. It does not block.
+func (s *Started) Pulsed() { s.tellAll(orderPulse, s.Fresh) }
+
+func (s *Started) tellAll(what byte, lasts Lasts) {
 	s.leased.mu.Lock()
 	defer s.leased.mu.Unlock()
 	for control, owner := range s.leased.keepers {
-		s.tell(control, owner)
+		tell(control, owner, what, lasts)
 	}
 }
 
-// Claimed is Renewed for an owner whose programs were started before its lease began.
+// Claimed is Renewed and Pulsed for an owner whose programs were started before its lease began.
 func (s *Started) Claimed(owner string) {
 	s.leased.mu.Lock()
 	defer s.leased.mu.Unlock()
 	for control, of := range s.leased.keepers {
 		if of == owner {
-			s.tell(control, owner)
+			s.tellBoth(control, owner)
 		}
 	}
 }
@@ -51,7 +56,7 @@ func (s *Started) addKeeper(control *os.File, owner string) {
 		s.leased.keepers = map[*os.File]string{}
 	}
 	s.leased.keepers[control] = owner
-	s.tell(control, owner)
+	s.tellBoth(control, owner)
 }
 
 func (s *Started) removeKeeper(control *os.File) {
@@ -60,16 +65,22 @@ func (s *Started) removeKeeper(control *os.File) {
 	delete(s.leased.keepers, control)
 }
 
-// tell tells one keeper how long its program may run. The caller holds leased.mu.
-func (s *Started) tell(control *os.File, owner string) {
-	if s.Lasts == nil {
+func (s *Started) tellBoth(control *os.File, owner string) {
+	tell(control, owner, orderPulse, s.Fresh)
+	tell(control, owner, orderLease, s.Lasts)
+}
+
+// tell tells one keeper a deadline. The caller holds leased.mu.
+func tell(control *os.File, owner string, what byte, lasts Lasts) {
+	if lasts == nil {
 		return
 	}
-	left, known := s.Lasts(owner)
+	now := sinceBoot() // first, so that a freeze of the node in between cannot extend the deadline
+	left, known := lasts(owner)
 	if !known {
-		return // the program ends with the lease that its keeper knows of
+		return // the deadline that the keeper knows of holds
 	}
-	send(control, newOrder(orderLease, sinceBoot()+left))
+	send(control, newOrder(what, max(now+left, 1))) // zero would be none
 }
 
 // send writes an order to a keeper, or nothing if the pipe is full: then the keeper is suspended or gone,

@@ -55,7 +55,7 @@ func TestPortableEndsOrphans(t *testing.T) {
 func TestPortableRefusesIsolation(t *testing.T) {
 	for _, p := range []subprocess.Program{{User: &subprocess.User{}}, {Limits: subprocess.Limits{Memory: 1 << 30}}, {Confined: &subprocess.Confinement{}}} {
 		p.Command = []string{"true"}
-		if _, err := p.Start(); err == nil || !strings.Contains(err.Error(), "need Linux") || p.Check() == nil {
+		if _, err := p.Start(); err == nil || !strings.Contains(err.Error(), " Linux") || p.Check() == nil {
 			t.Errorf("%+v: got %v", p, err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -23,7 +24,11 @@ import (
 // killed. The zero value has no directory.
 type Started struct {
 	// Lasts is set before the first run; nil: programs belong to no lease.
-	Lasts   Lasts
+	Lasts Lasts
+	// Fresh is set before the first run; nil: no program is paused. It returns how much longer the pulse of an owner is
+	// fresh, which may be negative. If quick is false, keepers are told nothing, and stay with the deadline that they know.
+	Fresh func(owner string) (left time.Duration, quick bool)
+
 	leased  leased
 	pool    keeperPool
 	witness atomic.Pointer[Witness] // nil for none
