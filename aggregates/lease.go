@@ -32,6 +32,8 @@ type Lease struct {
 	Local  string             // the lock of the holder's data directory
 	// TTL is the tenure's, as the newest event has it; 0 if that names none, which means the fleet's.
 	TTL time.Duration
+	// Pulse is the epoch of the pulse that a quick tenure names. A fence names none, so a fenced lease has to lapse.
+	Pulse uint64
 
 	// The released lease is reserved for Successor until the log has gone on for
 	// ReservedFor after the release; Saga names the handoff that did it.
@@ -45,9 +47,9 @@ type Lease struct {
 func EvolveLease(s Lease, seq uint64, e events.Event) Lease {
 	switch e := e.(type) {
 	case events.LeaseClaimed:
-		return Lease{Last: seq, Epoch: e.Epoch, Owner: e.Owner, Status: LeaseHeld, Local: e.Local, TTL: e.TTL.Duration()}
+		return Lease{Last: seq, Epoch: e.Epoch, Owner: e.Owner, Status: LeaseHeld, Local: e.Local, TTL: e.TTL.Duration(), Pulse: e.Pulse}
 	case events.LeaseRenewed:
-		return Lease{Last: seq, Epoch: e.Epoch, Owner: e.Owner, Status: LeaseHeld, Local: e.Local, TTL: e.TTL.Duration()}
+		return Lease{Last: seq, Epoch: e.Epoch, Owner: e.Owner, Status: LeaseHeld, Local: e.Local, TTL: e.TTL.Duration(), Pulse: e.Pulse}
 	case events.NodeReported:
 		// What the node says is for views: a lease keeps of it what it keeps of
 		// a renewal, so that the family's newest event goes on telling all.
@@ -61,6 +63,8 @@ func EvolveLease(s Lease, seq uint64, e events.Event) Lease {
 		}
 	case events.LeaseDeclined:
 		return Lease{Last: seq, Epoch: e.Epoch, Status: LeaseFree, Former: e.Owner, Declined: e.By}
+	case events.PulseRevoked:
+		return Lease{Last: seq, Epoch: e.Epoch, Status: LeaseFree}
 	default:
 		panic(fmt.Sprintf("aggregates: a lease cannot evolve by %T", e))
 	}
@@ -74,8 +78,8 @@ type ClaimLease struct {
 	Lease     events.Lease
 	Owner     events.Incarnation
 	Preferred string
-	TTL       time.Duration // the fleet's (L7)
-	ShortTTL  time.Duration // of the new tenure, if that is shorter; otherwise 0
+	TTL       time.Duration // the fleet's (L7), or that of a pulse
+	Pulse     uint64        // see events.LeaseClaimed
 	Protocol  int
 	Level     int    // the highest feature level that the claimant supports
 	Local     string // see events.LeaseClaimed
@@ -93,6 +97,8 @@ type ClaimLease struct {
 	DeadOwners *[]events.Incarnation
 	// Ended is the position of the proof that the state's Obstacle has ended (events.NodeEnded), or 0.
 	Ended uint64
+	// Revoked is the position of the event that has revoked the state's Pulse, or 0.
+	Revoked uint64
 	// Saga names the handoff whose reservation for Owner the claim uses, or
 	// nothing. Such a claim counts in no pass (P2), so it fails if the
 	// reservation is over.
@@ -104,8 +110,6 @@ type RenewLease struct {
 	Lease events.Lease
 	Owner events.Incarnation
 	Epoch uint64
-	// ShortTTL is as in the tenure's claim.
-	ShortTTL time.Duration
 }
 
 // ReportNode replaces everything that a node's presence says about the node (P8, P11, P13). It
@@ -146,9 +150,16 @@ type FenceLease struct {
 	Epoch  uint64
 	Reason string
 	By     string
-	TTL    time.Duration // the fleet's. If it is 0, a successor waits that long also for a shorter lease
 }
 
+// RevokePulse asks to end a pulse that has lapsed. Unseen and Known are as in ClaimLease.
+type RevokePulse struct {
+	Lease  events.Lease
+	Unseen time.Duration
+	Known  bool
+}
+
+func (RevokePulse) leaseCommand()  {}
 func (ClaimLease) leaseCommand()   {}
 func (RenewLease) leaseCommand()   {}
 func (ReportNode) leaseCommand()   {}
@@ -204,9 +215,9 @@ func DecideLease(s Lease, cmd LeaseCommand) ([]events.Event, error) {
 		if !s.renewable(cmd.Owner, cmd.Epoch) {
 			return nil, &EndedError{cmd.Lease, cmd.Epoch, s}
 		}
-		return []events.Event{events.LeaseRenewed{
-			Lease: cmd.Lease, Epoch: s.Epoch, Owner: s.Owner, Local: s.Local, TTL: events.MillisOf(cmd.ShortTTL),
-		}}, nil
+		return []events.Event{events.LeaseRenewed{Lease: cmd.Lease, Epoch: s.Epoch, Owner: s.Owner, Local: s.Local, Pulse: s.Pulse}}, nil
+	case RevokePulse:
+		return decideRevocation(s, cmd), nil
 	case ReportNode:
 		if !s.renewable(cmd.Owner, cmd.Epoch) {
 			return nil, &EndedError{cmd.Lease, cmd.Epoch, s}
@@ -232,11 +243,7 @@ func DecideLease(s Lease, cmd LeaseCommand) ([]events.Event, error) {
 		if s.Status == LeaseFenced {
 			return nil, errcode.New(errcode.AlreadyFenced, "the tenure of %s at epoch %d is fenced already; a successor may claim once it has lapsed", cmd.Lease, cmd.Epoch)
 		}
-		fenced := events.LeaseFenced{Lease: cmd.Lease, Epoch: s.Epoch, Owner: s.Owner, Reason: cmd.Reason, By: cmd.By, Local: s.Local}
-		if s.TTL < cmd.TTL {
-			fenced.TTL = events.MillisOf(s.TTL)
-		}
-		return []events.Event{fenced}, nil
+		return []events.Event{events.LeaseFenced{Lease: cmd.Lease, Epoch: s.Epoch, Owner: s.Owner, Reason: cmd.Reason, By: cmd.By, Local: s.Local}}, nil
 	default:
 		panic(fmt.Sprintf("aggregates: no lease command %T", cmd))
 	}
@@ -257,12 +264,12 @@ func (c ClaimLease) provesDead(s Lease) bool {
 }
 
 // decideClaim mints the next epoch, also for the same owner (L3): over a free
-// lease, over a lapsed one with the evidence for it (L6), or over one whose
-// holder is proven dead, by its lock or its witness (docs/design/leases.md).
+// lease, over a lapsed one with the evidence for it (L6), over one whose pulse is revoked,
+// or over one whose holder is proven dead, by its lock or its witness (docs/design/leases.md).
 func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 	claim := events.LeaseClaimed{
 		Lease: cmd.Lease, Epoch: max(s.Epoch+1, cmd.Floor), Owner: cmd.Owner, Preferred: cmd.Preferred,
-		TTL: events.MillisOf(cmp.Or(cmd.ShortTTL, cmd.TTL)), Protocol: cmd.Protocol, Local: cmd.Local, Node: cmd.Node, Level: cmd.Level,
+		TTL: events.MillisOf(cmd.TTL), Pulse: cmd.Pulse, Protocol: cmd.Protocol, Local: cmd.Local, Node: cmd.Node, Level: cmd.Level,
 	}
 	if cmd.Saga != "" && !s.reservedTo(cmd.Owner, cmd.Saga) {
 		return nil, s.notReserved(cmd.Lease, cmd.Owner)
@@ -277,6 +284,8 @@ func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 		over.Local = true
 	case cmd.Ended != 0 && s.Status != LeaseFenced: // a restore's fence also keeps out holders that came after the backup
 		over.Ended = cmd.Ended
+	case cmd.Revoked != 0 && s.Pulse != 0:
+		over.Revoked = cmd.Revoked
 	case events.Judge(ttl, cmd.Unseen, cmd.Known) == events.Lapsed:
 		over.Unseen = events.MillisOf(cmd.Unseen)
 	default:
@@ -284,4 +293,15 @@ func decideClaim(s Lease, cmd ClaimLease) ([]events.Event, error) {
 	}
 	claim.Over = over
 	return []events.Event{claim}, nil
+}
+
+// decideRevocation returns no event for a pulse that has ended, or may be alive by the TTL that its holder has stated last.
+func decideRevocation(s Lease, cmd RevokePulse) []events.Event {
+	if s.Status == LeaseFree || events.Judge(s.TTL, cmd.Unseen, cmd.Known) != events.Lapsed {
+		return nil
+	}
+
+	return []events.Event{events.PulseRevoked{
+		Lease: cmd.Lease, Epoch: s.Epoch, Owner: s.Owner, LastSeq: s.Last, TTL: events.MillisOf(s.TTL), Unseen: events.MillisOf(cmd.Unseen),
+	}}
 }

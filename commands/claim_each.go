@@ -76,7 +76,7 @@ type asking struct {
 func (a asking) tenure(c Claim, seq uint64) Tenure {
 	return Tenure{
 		Lease: a.claim.Lease, Owner: a.claim.Owner, Epoch: a.claim.Epoch, Claimed: seq, Last: seq,
-		Local: c.Local, ShortTTL: c.ShortTTL, FormerEnded: a.claim.Over.Dead(),
+		Local: c.Local, Pulse: c.Pulse, FormerEnded: a.claim.Over.Dead(),
 	}
 }
 

@@ -22,8 +22,9 @@ type Tenure struct {
 	Claimed uint64 // position of the claim: the tenure's own name in the log
 	Last    uint64 // position of the family's newest event
 	Local   string // as the claim has it, carried on every renewal
-	// ShortTTL is the tenure's TTL if that is shorter than the fleet's; otherwise 0. It never changes.
-	ShortTTL time.Duration
+	Pulse   uint64 // of a quick seat; see events.LeaseClaimed. It never changes
+	// TTL is what the next renewal of a pulse states. Other leases leave it 0, and have the fleet's.
+	TTL time.Duration
 	// FormerEnded says that the tenure was claimed over a holder that is proven dead, by its witness or its lock.
 	// It says nothing about the holders before that one, and what the dead one had sent may still arrive.
 	FormerEnded bool
@@ -32,8 +33,8 @@ type Tenure struct {
 // Claim is what the claimant brings to a lease, whichever it is.
 type Claim struct {
 	Preferred string
-	TTL       time.Duration // the fleet's (L7)
-	ShortTTL  time.Duration // of the new tenure, if that is shorter; otherwise 0
+	TTL       time.Duration // the fleet's (L7), or that of a pulse
+	Pulse     uint64        // see events.LeaseClaimed
 	Protocol  int
 	Local     string // see events.LeaseClaimed
 	Node      *events.NodeFacts
@@ -43,6 +44,8 @@ type Claim struct {
 	DeadOwners *[]events.Incarnation
 	// Ends, unless nil, tells which holders are proven to have ended.
 	Ends Ends
+	// Revoked, unless nil, tells which pulses are revoked.
+	Revoked Revocations
 	// Seen, unless nil, is the lease as the caller's reader of the log has it: a
 	// hint, which the append checks. Of a lease that is free it spares the read.
 	Seen *aggregates.Lease
@@ -85,12 +88,15 @@ func (s *Shell) Claim(ctx context.Context, l events.Lease, c Claim, unseen Unsee
 
 func (s *Shell) decideClaim(l events.Lease, c Claim, now aggregates.Lease, unseen Unseen) (events.Event, error) {
 	cmd := aggregates.ClaimLease{
-		Lease: l, Owner: s.self, Preferred: c.Preferred, TTL: c.TTL, ShortTTL: c.ShortTTL, Protocol: c.Protocol, Level: level.Max,
+		Lease: l, Owner: s.self, Preferred: c.Preferred, TTL: c.TTL, Pulse: c.Pulse, Protocol: c.Protocol, Level: level.Max,
 		Local: c.Local, Node: c.Node, DeadLocal: c.DeadLocal, DeadOwners: c.DeadOwners, Saga: c.Saga, Floor: s.floor,
 	}
 	cmd.Unseen, cmd.Known = unseen(now.Last)
 	if other := now.Obstacle(); c.Ends != nil && other != "" {
 		cmd.Ended = c.Ends(other)
+	}
+	if c.Revoked != nil && now.Pulse != 0 {
+		cmd.Revoked = c.Revoked(now.Owner.NodeID(), now.Pulse)
 	}
 	decided, err := aggregates.DecideLease(now, cmd)
 	if err != nil {
@@ -280,7 +286,7 @@ func (s *Shell) Report(ctx context.Context, t Tenure, facts events.NodeFacts) (T
 }
 
 func (s *Shell) renewal(t Tenure) (events.Write, error) {
-	e := events.LeaseRenewed{Lease: t.Lease, Epoch: t.Epoch, Owner: t.Owner, Local: t.Local, TTL: events.MillisOf(t.ShortTTL)}
+	e := events.LeaseRenewed{Lease: t.Lease, Epoch: t.Epoch, Owner: t.Owner, Local: t.Local, TTL: events.MillisOf(t.TTL), Pulse: t.Pulse}
 	return s.write(s.of(t), e, s.subjects.FamilyCheck(t.Lease, t.Last))
 }
 

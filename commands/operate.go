@@ -18,7 +18,7 @@ func (s *Shell) Fence(ctx context.Context, l events.Lease, epoch uint64, reason,
 		if err != nil {
 			return err
 		}
-		decided, err := aggregates.DecideLease(now, aggregates.FenceLease{Lease: l, Epoch: epoch, Reason: reason, By: by, TTL: s.ttl})
+		decided, err := aggregates.DecideLease(now, aggregates.FenceLease{Lease: l, Epoch: epoch, Reason: reason, By: by})
 		if err != nil {
 			return err
 		}

@@ -33,8 +33,6 @@ type Log interface {
 	Inherit(claimed uint64)
 	// EpochFloor returns the lowest epoch that a claim may take. A restore raises it.
 	EpochFloor() uint64
-	// LeaseTTL returns the fleet's lease TTL.
-	LeaseTTL() time.Duration
 }
 
 // maxTries bounds how often one command is decided anew because the log moved
@@ -47,8 +45,7 @@ type Shell struct {
 	subjects events.Subjects
 	self     events.Incarnation
 	known    *knownLevel
-	floor    uint64        // of epochs
-	ttl      time.Duration // the fleet's
+	floor    uint64 // of epochs
 
 	parks *atomic.Uint64 // see Parks
 
@@ -67,7 +64,6 @@ func New(log Log, subjects events.Subjects, self events.Incarnation) *Shell {
 	s := &Shell{subjects: subjects, self: self, known: &knownLevel{level: level.Floor}}
 	s.parks = new(atomic.Uint64)
 	s.floor = log.EpochFloor()
-	s.ttl = log.LeaseTTL()
 	s.log = leveledLog{dryLog{log}, s}
 	s.establishing = coalesce.NewBatcher(s.reportEach)
 	s.releasing = make(chan struct{}, maxSingleReleases)

@@ -17,10 +17,10 @@ func SeatIn(subject string) string {
 	return ""
 }
 
-// NodeIn returns the node whose presence, end or removal a subject of FLEET is about; "" if it is about none.
+// NodeIn returns the node whose presence, pulse, end or removal a subject of FLEET is about; "" if it is about none.
 func NodeIn(subject string) string {
 	switch t := fleetTokens(subject); {
-	case t[0] == "lease" && t[1] == string(KindNode):
+	case t[0] == "lease" && (t[1] == string(KindNode) || t[1] == string(KindPulse)):
 		return t[2]
 	case t[0] == "removal", t[0] == "ending":
 		return t[1]

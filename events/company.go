@@ -30,7 +30,7 @@ type RosterSeat struct {
 	Title   string            `json:"title,omitempty"`
 	Node    string            `json:"node,omitempty"`   // placement pinned to a node id
 	Labels  map[string]string `json:"labels,omitempty"` // placement by label selector
-	// LeaseTTL is the role's lease_ttl; 0 for the fleet's.
+	// LeaseTTL is the role's lease_ttl, or 0. Only nodes of release 0.6.0 and before read it.
 	LeaseTTL Millis `json:"lease_ttl_ms,omitempty"`
 }
 

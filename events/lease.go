@@ -35,6 +35,8 @@ type LeaseClaimed struct {
 	// Local names the lock that the claimant holds while it lives: the id of its data directory under local
 	// coordination, and in a fleet a digest that also covers the running kernel. "" if there is none.
 	Local string `json:"local,omitempty"`
+	// Pulse makes a seat's tenure quick: it acts only while the owner's pulse of that epoch is fresh. 0 for none.
+	Pulse uint64 `json:"pulse,omitempty"`
 	// Over is the evidence for taking a tenure that was never released.
 	Over *Over `json:"over,omitempty"`
 	// Saga names the handoff whose reservation the claim uses; such a claim
@@ -60,6 +62,8 @@ type Over struct {
 	Local bool `json:"local,omitempty"`
 	// Ended is the position of the NodeEnded that proves the holder dead, or 0.
 	Ended uint64 `json:"ended,omitempty"`
+	// Revoked is the position of the PulseRevoked that has ended the tenure's pulse, or 0.
+	Revoked uint64 `json:"revoked,omitempty"`
 }
 
 // Dead reports whether the claim rests on a proof that the holder is dead, and not on a lapse. o may be nil.
@@ -103,8 +107,10 @@ type LeaseRenewed struct {
 	Epoch uint64      `json:"epoch"`
 	Owner Incarnation `json:"owner"`
 	Local string      `json:"local,omitempty"` // as the claim has it
-	// TTL is the claim's, if that is shorter than the fleet's; otherwise 0. A taker reads only the newest event.
+	// TTL is 0 for the fleet's. A pulse states its own, and so do the short leases of release 0.6.0.
 	TTL Millis `json:"ttl_ms,omitempty"`
+	// Pulse is as in the claim, since a taker reads only the newest event.
+	Pulse uint64 `json:"pulse,omitempty"`
 	Kept
 }
 
@@ -164,6 +170,8 @@ const (
 	ReasonUnprepared    Reason = "unprepared" // the node lacks what it needs to go on with the seat
 	ReasonRenewRefused  Reason = "renew_refused"
 	ReasonTTLGrace      Reason = "ttl_grace"
+	ReasonPulseLost     Reason = "pulse_lost"
+	ReasonFailover      Reason = "failover" // the tenure is quick and its role patient, or the reverse
 	ReasonAcquireFailed Reason = "acquire_failed"
 	ReasonPosture       Reason = "posture"       // the node cannot apply the company that its peers run
 	ReasonUnserviceable Reason = "unserviceable" // the node cannot reach the estate

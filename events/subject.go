@@ -36,12 +36,13 @@ func validToken(s string) bool {
 // LeaseKind says what a lease is for.
 type LeaseKind string
 
-// The three kinds of lease; one aggregate serves them all
+// The kinds of lease; one aggregate serves them all
 // (docs/design/leases.md).
 const (
 	KindSeat   LeaseKind = "seat"   // a seat's tenure
 	KindNode   LeaseKind = "node"   // a node's presence (P1)
 	KindWorker LeaseKind = "worker" // a singleton duty (Y1)
+	KindPulse  LeaseKind = "pulse"  // a node's pulse, without which its quick seats do not act
 )
 
 // Lease names one lease.

@@ -41,6 +41,10 @@ var table = []row{
 	{"worker-renewed", 1, StreamFleet, atRenewal, LeaseRenewed{Lease: Lease{Kind: KindWorker}}},
 	{"worker-released", 1, StreamFleet, atTenure, LeaseReleased{Lease: Lease{Kind: KindWorker}}},
 	{"worker-fenced", 1, StreamFleet, atTenure, LeaseFenced{Lease: Lease{Kind: KindWorker}}},
+	{"pulse-claimed", 1, StreamFleet, atTenure, LeaseClaimed{Lease: Lease{Kind: KindPulse}}},
+	{"pulse-renewed", 1, StreamFleet, atRenewal, LeaseRenewed{Lease: Lease{Kind: KindPulse}}},
+	{"pulse-released", 1, StreamFleet, atTenure, LeaseReleased{Lease: Lease{Kind: KindPulse}}},
+	{"pulse-revoked", 1, StreamFleet, atTenure, PulseRevoked{Lease: Lease{Kind: KindPulse}}},
 
 	{"seat-established", 1, StreamFleet, atHost, SeatEstablished{}},
 	{"seat-paused", 1, StreamFleet, atHost, SeatPaused{}},

@@ -216,9 +216,6 @@ type Host interface {
 	Refusals() map[string][]placement.Refuser
 	// Silent returns the processes that have not renewed for a heartbeat and can still do so.
 	Silent() map[events.Incarnation]events.Silence
-	// Unseen tells how long other nodes have not renewed their presence. It is empty if the company has no
-	// short lease.
-	Unseen() map[events.Incarnation]time.Duration
 }
 
 // Readiness says whether this node can do its work.

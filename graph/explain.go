@@ -1,7 +1,6 @@
 package graph
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -63,11 +62,8 @@ func (q queryResolver) ExplainPlacement(ctx context.Context, handle string, with
 	if x.Verdict == placement.SeatUnproven && seat.Unproven != nil && seat.Unproven.Why != "" {
 		x.Why += ": " + seat.Unproven.Why
 	}
-	if seat.LeaseTTL > 0 {
-		x.Why += "; its role has lease_ttl " + seat.LeaseTTL.Duration().String()
-	}
-	if h := seat.Holder; h != nil && h.TTL.Duration() != cmp.Or(seat.LeaseTTL.Duration(), q.deps.LeaseTTL) {
-		x.Why += "; its present tenure has a lease TTL of " + h.TTL.Duration().String()
+	if h := seat.Holder; h != nil && h.Pulse != 0 {
+		x.Why += "; its tenure is quick, so it moves within seconds if its node falls silent"
 	}
 	x.Why = notStarted(tried.Items) + x.Why
 	for _, n := range known.nodes {

@@ -208,4 +208,3 @@ func (*pastFleet) Unproven() map[string]time.Duration            { return nil }
 func (*pastFleet) Failing() map[events.Incarnation]bool          { return nil }
 func (*pastFleet) Refusals() map[string][]placement.Refuser      { return nil }
 func (*pastFleet) Silent() map[events.Incarnation]events.Silence { return nil }
-func (*pastFleet) Unseen() map[events.Incarnation]time.Duration  { return nil }

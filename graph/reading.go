@@ -16,9 +16,6 @@ import (
 // reading is one snapshot of the read model and what was worked out from it.
 // All fields of one query share it.
 type reading struct {
-	// unseen is how long other nodes have not renewed their presence, if the company has short leases.
-	unseen map[events.Incarnation]time.Duration
-
 	deps *Deps
 	asOf *model.AsOf
 
@@ -70,7 +67,6 @@ func (d *Deps) withReading(ctx context.Context, fn func(context.Context, *readin
 func (d *Deps) newReading(reader projections.Reader, failed error) *reading {
 	r := &reading{deps: d, reader: reader, failed: failed, pinged: make(chan struct{})}
 	r.roster, r.unproven = sync.OnceValues(r.readRoster), sync.OnceValue(d.Host.Unproven)
-	r.unseen = d.Host.Unseen()
 	c := d.Views.Copy(events.StreamFleet)
 	r.asOf = &model.AsOf{AnsweredBy: d.Node, Position: model.Position(c.Position), Cursor: eventCursor(c.Position), Copy: model.CopyState(c.State)}
 	if c.LagKnown {

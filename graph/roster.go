@@ -17,11 +17,15 @@ type roster struct {
 	failing map[events.Incarnation]bool
 	refused map[string][]placement.Refuser
 	silent  map[events.Incarnation]events.Silence
+	revoked map[string]projections.Revocation // by node id
 	counts  projections.Counts
 	// revision of the company that nodes should run, for explanations; 0 if that does not matter.
 	revision uint64
 	newest   uint64 // revision of the company in the view
 }
+
+// unpulsed reports whether the pulse of a seat's holder is revoked.
+func (k roster) unpulsed(h *projections.Holder) bool { return k.revoked[h.NodeID()].Frees(h.Pulse) }
 
 func (r *reading) readRoster() (roster, error) {
 	var known roster
@@ -41,7 +45,9 @@ func (r *reading) readRoster() (roster, error) {
 	known.counts, known.newest = fleet.Counts, c.Revision
 	known.failing, known.silent = r.deps.Host.Failing(), r.deps.Host.Silent()
 	known.refused = r.deps.Host.Refusals()
+	known.revoked = map[string]projections.Revocation{}
 	for _, n := range fleet.Nodes {
+		known.revoked[n.ID] = n.Revoked
 		if n.Holder == nil { // it took leave
 			continue
 		}
@@ -62,12 +68,16 @@ func (r *reading) liveness(owner events.Incarnation) events.Liveness {
 	return l.(events.Liveness)
 }
 
-// tenureLiveness is liveness for a seat's holder. A short lease is renewed together with the presence, and
-// lapses before it.
+// tenureLiveness is liveness for a seat's holder. A quick tenure lapses with its pulse, long before the presence.
 func (r *reading) tenureLiveness(h *projections.Holder) events.Liveness {
-	ttl := h.TTL.Duration()
-	if unseen, known := r.unseen[h.Owner]; ttl < r.deps.LeaseTTL && events.Judge(ttl, unseen, known) == events.Lapsed {
-		return events.Lapsed
+	if h.Pulse != 0 {
+		known, err := r.roster()
+		if err != nil {
+			return events.LivenessUnknown
+		}
+		if known.unpulsed(h) {
+			return events.Lapsed
+		}
 	}
 	return r.liveness(h.Owner)
 }
@@ -76,10 +86,10 @@ func (r *reading) tenureLiveness(h *projections.Holder) events.Liveness {
 // unknown liveness count as alive.
 func (r *reading) placing(known roster, seats []projections.Seat, unknownLives bool) placement.View {
 	h := placement.Hints{
-		Nodes: map[events.Incarnation]events.NodeFacts{}, Unseen: r.unseen, Failing: known.failing, Revision: known.revision,
+		Nodes: map[events.Incarnation]events.NodeFacts{}, Failing: known.failing, Revision: known.revision,
 		Owners: func(yield func(string, events.Incarnation) bool) {
 			for _, s := range seats {
-				if s.Holder != nil && !yield(s.Handle, s.Holder.Owner) {
+				if s.Holder != nil && !known.unpulsed(s.Holder) && !yield(s.Handle, s.Holder.Owner) {
 					return
 				}
 			}
@@ -97,7 +107,7 @@ func (r *reading) placing(known roster, seats []projections.Seat, unknownLives b
 	for _, n := range known.nodes {
 		if h.Alive(n.Holder.Owner) {
 			facts := n.Facts()
-			facts.Withdrawn = facts.Withdrawn || n.Removed != nil // as the nodes' sweeps have it
+			facts.Withdrawn = facts.Withdrawn || n.Removed != nil || n.Silent() // as the nodes' sweeps have it
 			h.Nodes[n.Holder.Owner] = facts
 		}
 	}

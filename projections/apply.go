@@ -74,6 +74,8 @@ func applyFleetEvent(rows Rows, r events.Recorded) error {
 		return report(rows, e)
 	case events.NodeEnded:
 		return endProcess(rows, r, e)
+	case events.PulseRevoked:
+		return revokePulse(rows, r, e)
 	case events.NodeRemoved:
 		return removeNode(rows, r, e)
 	case events.SeatEstablished:

@@ -49,7 +49,6 @@ func applyCompany(rows Rows, r events.Recorded, e events.CompanyApplied) error {
 
 func (s *Seat) list(l events.RosterSeat) {
 	s.AgentID, s.Title, s.Node, s.Labels, s.Removed = l.AgentID, l.Title, l.Node, l.Labels, false
-	s.LeaseTTL = l.LeaseTTL
 	if len(s.Labels) == 0 {
 		s.Labels = nil // as the row reads back
 	}
@@ -57,8 +56,7 @@ func (s *Seat) list(l events.RosterSeat) {
 
 func putRoster(rows Rows, before, after Seat) error {
 	same := before.Handle == after.Handle && before.AgentID == after.AgentID && before.Title == after.Title &&
-		before.Node == after.Node && maps.Equal(before.Labels, after.Labels) && before.Removed == after.Removed &&
-		before.LeaseTTL == after.LeaseTTL
+		before.Node == after.Node && maps.Equal(before.Labels, after.Labels) && before.Removed == after.Removed
 	if same {
 		return nil
 	}

@@ -34,6 +34,8 @@ func claim(rows Rows, r events.Recorded, e events.LeaseClaimed) error {
 		d.Name = e.Lease.ID
 		d.begin(r, e)
 		return put(rows, keyDuties+d.Name, d)
+	case events.KindPulse:
+		return claimPulse(rows, e.Lease.ID)
 	default:
 		return misplaced(r)
 	}
@@ -66,6 +68,8 @@ func end(rows Rows, r events.Recorded, l events.Lease, epoch uint64, how Ended) 
 			return err
 		}
 		return put(rows, keyDuties+l.ID, d)
+	case events.KindPulse: // its holder has no quick seat left
+		return nil
 	default:
 		return misplaced(r)
 	}
@@ -75,7 +79,7 @@ func (t *Tenancy) begin(r events.Recorded, e events.LeaseClaimed) {
 	t.Epoch, t.Ended, t.Preferred = e.Epoch, nil, e.Preferred
 	t.Holder = &Holder{
 		Owner: e.Owner, Epoch: e.Epoch, Since: stamp(r), Claimed: r.Seq,
-		Preferred: e.Preferred, TTL: e.TTL, Protocol: e.Protocol, Level: e.Level,
+		Preferred: e.Preferred, TTL: e.TTL, Pulse: e.Pulse, Protocol: e.Protocol, Level: e.Level,
 	}
 }
 
@@ -137,7 +141,7 @@ func (e *Ended) unclean() bool {
 	}
 
 	reason, _, _ := strings.Cut(e.Reason, ":")
-	failures := []events.Reason{events.ReasonAcquireFailed, events.ReasonUnprepared, events.ReasonRenewRefused, events.ReasonTTLGrace}
+	failures := []events.Reason{events.ReasonAcquireFailed, events.ReasonUnprepared, events.ReasonRenewRefused, events.ReasonTTLGrace, events.ReasonPulseLost}
 
 	return e.End != EndReleased || slices.Contains(failures, events.Reason(reason))
 }

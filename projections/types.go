@@ -16,6 +16,7 @@ type Holder struct {
 	Claimed       uint64             `json:"claimed"` // position of the claim
 	Preferred     string             `json:"preferred,omitempty"`
 	TTL           events.Millis      `json:"ttl_ms"`
+	Pulse         uint64             `json:"pulse,omitempty"` // see events.LeaseClaimed
 	Protocol      int                `json:"protocol"`
 	Level         int                `json:"level,omitempty"`       // the highest feature level that the owner supports; 0 means 1
 	Established   uint64             `json:"established,omitempty"` // position, 0: not yet
@@ -76,8 +77,6 @@ type Seat struct {
 	Node    string            `json:"node,omitempty"`   // placement pinned to a node id
 	Labels  map[string]string `json:"labels,omitempty"` // placement by label selector
 	Removed bool              `json:"removed,omitempty"`
-	// LeaseTTL is for the next tenure; 0 for the fleet's. Holder has the present one's.
-	LeaseTTL events.Millis `json:"lease_ttl_ms,omitempty"`
 	Tenancy
 	Paused   *Paused   `json:"paused,omitempty"`   // nil: it is not; rests on no tenure (H3)
 	Unproven *Unproven `json:"unproven,omitempty"` // of the tenure in force (O3)
@@ -112,7 +111,7 @@ func (s Seat) Listed() bool { return s.AgentID != "" && !s.Removed }
 
 // Placement is where the seat may run.
 func (s Seat) Placement() placement.Seat {
-	return placement.Seat{Handle: s.Handle, Node: s.Node, Labels: s.Labels, LeaseTTL: s.LeaseTTL.Duration()}
+	return placement.Seat{Handle: s.Handle, Node: s.Node, Labels: s.Labels}
 }
 
 // State tells what the seat is. A removed seat may still have a Holder: the one
@@ -158,6 +157,8 @@ type Node struct {
 	// Witness is as in events.NodeFacts. Ends has the node's newest processes that are proven to have ended, oldest first.
 	Witness string       `json:"witness,omitempty"`
 	Ends    []ProcessEnd `json:"ends,omitempty"`
+	// Revoked is the newest revocation of a pulse of the node.
+	Revoked Revocation `json:"revoked,omitzero"`
 	Tenancy
 	SeatsHeld int `json:"-"` // seats whose tenure in force is an incarnation of this node
 }

@@ -90,8 +90,6 @@ func (x Explanation) unplaceable(f *fleet, g *group) Explanation {
 		case n.Withdrawn:
 			why = append(why, id+" has withdrawn its seats")
 			rules = append(rules, "P8")
-		case g.gaveUp(n):
-			why = append(why, id+" has been silent for longer than the seat's lease lasts")
 			rules = append(rules, "P1")
 		case !n.counted():
 			why = append(why, id+" is draining or cordoned")
@@ -140,8 +138,6 @@ func (v View) explainHeld(x Explanation, f *fleet, g *group) Explanation {
 	switch held := v.tally(g)[x.Holder]; {
 	case !live:
 		return x.says(SeatWaiting, x.Holder+" has no live presence; the seat is claimed when its lease is released or lapses", "P1", "P12", "P13")
-	case g.gaveUp(n):
-		return x.says(SeatWaiting, x.Holder+" has been silent for longer than the seat's lease_ttl; the seat is claimed when its lease lapses", "P1", "P12")
 	case !n.Seats || !g.fits(n):
 		return x.says(SeatMisplaced, x.Holder+" does not match its placement ("+g.Name+") and gives it back at its next pass", "P3", "P5")
 	case n.Withdrawn:

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // group is a Group while it is being worked out.
@@ -14,10 +13,9 @@ type group struct {
 	Group
 	pin    string
 	labels map[string]string
-	ttl    time.Duration // of its first seat; the same nodes are silent for all
-	unable []string      // live nodes that cannot run these seats for now, sorted
-	seats  []string      // handles, in the company's order
-	mine   bool          // the planning node is counted and matches
+	unable []string // live nodes that cannot run these seats for now, sorted
+	seats  []string // handles, in the company's order
+	mine   bool     // the planning node is counted and matches
 }
 
 // fleet is the company's groups over one reading of the live nodes.
@@ -25,7 +23,6 @@ type fleet struct {
 	nodes  map[string]Node // by id
 	groups []*group        // most constrained first
 	of     map[string]*group
-	split  bool // a silent node counts for some seats, and not for others
 }
 
 // survey sorts seats into groups and counts who matches each. A second seat of
@@ -37,19 +34,16 @@ func survey(seats []Seat, nodes []Node, refusals map[string][]Refuser) *fleet {
 			f.nodes[n.ID] = n
 		}
 	}
-	longestUnseen := slices.SortedFunc(maps.Values(f.nodes), func(a, b Node) int { return cmp.Compare(b.Unseen, a.Unseen) })
 	byName := make(map[string]*group)
 	for _, s := range seats {
 		if _, twice := f.of[s.Handle]; twice {
 			continue
 		}
 		unable := f.unable(refusals[s.Handle])
-		silent := s.givesUpOn(longestUnseen)
-		f.split = f.split || len(silent) > 0
-		name := groupName(s, silent, unable)
+		name := groupName(s, unable)
 		g := byName[name]
 		if g == nil {
-			g = &group{Group: Group{Name: name}, pin: s.Node, labels: s.Labels, ttl: s.LeaseTTL, unable: unable}
+			g = &group{Group: Group{Name: name}, pin: s.Node, labels: s.Labels, unable: unable}
 			byName[name] = g
 			f.groups = append(f.groups, g)
 		}
@@ -84,26 +78,7 @@ func (n Node) counted() bool { return n.Seats && !n.Draining && !n.Withdrawn }
 
 // matches says whether n, counted or not, may take the seats of g.
 func (g *group) matches(n Node) bool {
-	return g.fits(n) && !g.gaveUp(n) && !slices.Contains(g.unable, n.ID)
-}
-
-// gaveUp says whether n has been silent for longer than the leases of g last.
-func (g *group) gaveUp(n Node) bool { return Seat{LeaseTTL: g.ttl}.lapsesIn(n.Unseen) }
-
-// givesUpOn returns the nodes of the seat's placement that have been silent for longer than its lease lasts, sorted.
-// nodes must begin with the one that was unseen longest.
-func (s Seat) givesUpOn(nodes []Node) (ids []string) {
-	for _, n := range nodes {
-		if !s.lapsesIn(n.Unseen) {
-			break
-		}
-		if n.Seats && s.Fits(n) {
-			ids = append(ids, n.ID)
-		}
-	}
-	slices.Sort(ids)
-
-	return ids
+	return g.fits(n) && !slices.Contains(g.unable, n.ID)
 }
 
 // fits says whether the seats of g belong on n: where one runs, it can run.
@@ -156,10 +131,10 @@ func (f *fleet) handOut(id string, stuck int) {
 }
 
 // groupName is a placement as people write it. Equal names are equal
-// placements: text that could be mistaken for the syntax around it is quoted. silent and unable are
+// placements: text that could be mistaken for the syntax around it is quoted. unable are
 // the nodes that match and cannot run the seat.
-func groupName(s Seat, silent, unable []string) string {
-	plain := s.Node == "" && len(s.Labels) == 0 && s.LeaseTTL == 0 && len(unable) == 0
+func groupName(s Seat, unable []string) string {
+	plain := s.Node == "" && len(s.Labels) == 0 && len(unable) == 0
 	if plain { // as most seats of a large company are, in each pass
 		return "anywhere"
 	}
@@ -173,9 +148,6 @@ func groupName(s Seat, silent, unable []string) string {
 	}
 	for _, k := range slices.Sorted(maps.Keys(s.Labels)) {
 		terms = append(terms, quoted(k)+"="+quoted(s.Labels[k]))
-	}
-	for _, id := range silent {
-		terms = append(terms, "silent "+quoted(id))
 	}
 	for _, id := range unable {
 		terms = append(terms, "not "+quoted(id))

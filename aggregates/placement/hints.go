@@ -2,7 +2,6 @@ package placement
 
 import (
 	"iter"
-	"time"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -13,8 +12,6 @@ type Hints struct {
 	Seats []Seat // the whole company
 	// Nodes are the presences that count as alive, by the process that has each.
 	Nodes map[events.Incarnation]events.NodeFacts
-	// Unseen is how long each of them has not renewed its presence, as far as that is known.
-	Unseen map[events.Incarnation]time.Duration
 	// Failing processes did not take a seat that was handed to them: they get none for a while.
 	Failing map[events.Incarnation]bool
 	Owners  iter.Seq2[string, events.Incarnation] // by seat: the owner of a tenure that has not ended
@@ -27,16 +24,8 @@ type Hints struct {
 // knows.
 func (h Hints) View() View {
 	v := View{Seats: h.Seats, RosterKnown: true, Nodes: make([]Node, 0, len(h.Nodes)+1), Owner: make(map[string]string, len(h.Seats))}
-	short := map[string]Seat{}
-	for _, s := range h.Seats {
-		if s.LeaseTTL > 0 {
-			short[s.Handle] = s
-		}
-	}
 	for handle, owner := range h.Owners {
-		seat, isShort := short[handle]
-		lapsed := isShort && seat.lapsesIn(h.Unseen[owner])
-		if !lapsed && h.Alive(owner) {
+		if h.Alive(owner) {
 			v.Owner[handle] = owner.NodeID()
 		}
 	}
@@ -48,7 +37,7 @@ func (h Hints) View() View {
 		id := owner.NodeID()
 		v.Nodes = append(v.Nodes, Node{
 			ID: id, Labels: facts.Labels, Seats: facts.RunsSeats(), Draining: facts.Draining || facts.Cordoned,
-			Withdrawn: facts.Withdrawn || h.Failing[owner], SeatsHeld: held[id], Unseen: h.Unseen[owner],
+			Withdrawn: facts.Withdrawn || h.Failing[owner], SeatsHeld: held[id],
 			Unread: facts.CompanyRevision != 0 && facts.CompanyRevision < h.Revision,
 		})
 	}

@@ -176,10 +176,9 @@ func (v View) planClaims(f *fleet, p *Plan) {
 // could not run go last: they would come back. Busy seats go after idle ones: a seat stays
 // here if its turn outlasts the handoff, and the peer would wait in vain. A node that is behind keeps what it
 // holds (P10). One that is not counted has no group of its own here: it is being
-// emptied by other means, or is not to be moved at all. While a peer's silence splits a group, and for one
-// pass more, nothing is given back: those shares do not last.
+// emptied by other means, or is not to be moved at all.
 func (v View) planReleases(f *fleet, p *Plan) {
-	if v.Behind || f.split {
+	if v.Behind {
 		return
 	}
 	left := max(v.Limits.Release, 0)
@@ -191,10 +190,7 @@ func (v View) planReleases(f *fleet, p *Plan) {
 			continue
 		}
 		if before == nil {
-			var split bool
-			if before, split = v.roomBefore(); split {
-				return
-			}
+			before = v.roomBefore()
 		}
 		excess := min(g.Held-max(g.Room, before[g.Name]), left)
 		if excess <= 0 {
@@ -238,17 +234,17 @@ func (v View) wanted(f *fleet, g *group, held []string) []string {
 // roomBefore is the node's room by the earlier reading of the live nodes; see
 // View.Earlier. It leaves refusals out: while a seat has fewer homes than its placement
 // allows, the shares of the others shrink, and no seat is to move for that.
-func (v View) roomBefore() (room map[string]int, split bool) {
-	room = make(map[string]int)
+func (v View) roomBefore() map[string]int {
+	room := make(map[string]int)
 	if v.Earlier == nil {
-		return room, false
+		return room
 	}
 	f := survey(v.Seats, v.Earlier, nil)
 	f.handOut(v.Self, len(unique(v.Stuck)))
 	for _, g := range f.groups {
 		room[g.Name] = g.Room
 	}
-	return room, f.split
+	return room
 }
 
 // unique is a sorted copy without repeats.

@@ -1,11 +1,6 @@
 package placement
 
-import (
-	"slices"
-	"time"
-
-	"github.com/seat-tenure/tenure/events"
-)
+import "slices"
 
 // Seat is a seat of the company and where it may run: on the node it is pinned
 // to, on nodes that carry all of Labels, or, with neither, anywhere. With both,
@@ -14,13 +9,6 @@ type Seat struct {
 	Handle string
 	Node   string
 	Labels map[string]string
-	// LeaseTTL is 0 for the fleet's. Seats with their own count only the nodes that were seen within it.
-	LeaseTTL time.Duration
-}
-
-// lapsesIn reports whether a node that was unseen for so long no longer counts for the seat.
-func (s Seat) lapsesIn(unseen time.Duration) bool {
-	return s.LeaseTTL > 0 && unseen >= events.LapsesAfter(s.LeaseTTL)
 }
 
 // Node is one live presence (P1). A node whose presence lapsed or was released
@@ -37,8 +25,6 @@ type Node struct {
 
 	// SeatsHeld is how many seats it has leases of (P11); 0 if that is not known.
 	SeatsHeld int
-	// Unseen is how long it has not renewed its presence, at least.
-	Unseen time.Duration
 }
 
 // Refuser is a node that could not run a seat: a program, a secret, a user or a server

@@ -71,6 +71,7 @@ type Conn struct {
 	replies   replies
 	elections elections
 	suspected chan struct{}  // see suspect
+	pingFor   atomic.Int64   // see Pulses.Expect; 0 for quickPingFor
 	running   sync.WaitGroup // the loops of wakes, hearElections, seekLeader and leaveFrozen
 
 	lifeline

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"runtime"
@@ -9,7 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// A client leaves a server that answers none of quickPings in a row, each within quickPingFor, and
+// A client leaves a server that answers none of quickPings in a row, each within quickPingFor or what Pulses.Expect has set, and
 // sends nothing else meanwhile.
 // Pings are counted, not time: after a pause of this process the connection is as good as before.
 const (
@@ -46,7 +47,7 @@ func (c *Conn) leaveFrozen(log *slog.Logger) {
 func (c *Conn) frozen() bool {
 	before := c.nc.Stats()
 	for range quickPings {
-		if !c.Connected() || !errors.Is(c.nc.FlushTimeout(quickPingFor), nats.ErrTimeout) {
+		if !c.Connected() || !errors.Is(c.nc.FlushTimeout(cmp.Or(time.Duration(c.pingFor.Load()), quickPingFor)), nats.ErrTimeout) {
 			return false
 		}
 	}

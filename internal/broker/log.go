@@ -45,9 +45,6 @@ type Log struct{ store Store }
 // NewLog returns a Log on store.
 func NewLog(store Store) *Log { return &Log{store} }
 
-// LeaseTTL returns the fleet's lease TTL.
-func (l *Log) LeaseTTL() time.Duration { return l.store.LeaseTTL() }
-
 // Last returns the newest event under filter, as Facts.Last does.
 func (l *Log) Last(ctx context.Context, st events.Stream, filter string) (events.Message, error) {
 	return FactsOf(l.store, st).Last(ctx, filter)

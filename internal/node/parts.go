@@ -55,6 +55,7 @@ func (n *Node) assembleSeats(ctx context.Context) {
 			},
 			Protocol: seat.Protocol,
 		},
+		Pulses: n.pulses(), Quick: n.quick, Pulsed: n.Started.Pulsed,
 		Sleep: n.newSleepWatch(), UpAsleep: n.upAsleep(),
 		Parts: n.seatParts(), Preload: n.modules.preload(),
 		ExtraStartTime: n.serversStartTime, Renewed: n.renewed, Copies: n.copyReport, Twin: n.twin.found,
@@ -62,7 +63,7 @@ func (n *Node) assembleSeats(ctx context.Context) {
 	})
 	worker.Admission, n.pauses.Turns = n.host, n.host
 	n.inboxes.Sleepers = n.host
-	n.Started.Lasts = n.lasts
+	n.Started.Lasts, n.Started.Fresh = n.lasts, n.fresh
 	for _, m := range n.modules {
 		if programs := m.worker.programs; programs != nil {
 			n.inboxes.Programs = programs

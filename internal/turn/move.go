@@ -74,7 +74,7 @@ func (f *flight) endCall(over bool) {
 // stillForMove is gate.still. But if the seat's turns can go on elsewhere, it ends them after the seat's lease_ttl.
 func (b *inbox) stillForMove(ctx context.Context) error {
 	agent, err := b.main.worker.Agents.Agent(b.main.seat())
-	patience := leaseTTL(b.main.m.Tenure, agent)
+	patience := agent.LeaseTTL
 	if err != nil || patience == 0 || !agent.Runner.Traits().Resumes { // err: the seat has left the company, and has no next holder
 		return b.gate.still(ctx)
 	}

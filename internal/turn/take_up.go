@@ -1,7 +1,6 @@
 package turn
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -17,18 +16,13 @@ import (
 
 const whyCrashes = "several nodes were lost while they worked on the seat's mail"
 
-// leaseTTL returns the seat's own lease_ttl, or 0 if its role has none.
-func leaseTTL(t commands.Tenure, agent Agent) time.Duration {
-	return cmp.Or(t.ShortTTL, agent.LeaseTTL)
-}
-
 // continues reports whether the turn goes on at its step after a move or the loss of the lease, even if it has acted.
 func (a *attempt) continues() bool { return a.agent.Runner.Traits().Resumes }
 
-// repeatable reports whether a turn that has replied is better run again than left without a completion. A short lease
-// can end during any election, while the ledger has no leader.
+// repeatable reports whether a turn that has replied is better run again than left without a completion. A quick
+// tenure can end while the ledger has no leader.
 func (a *attempt) repeatable() bool {
-	harmless := leaseTTL(a.box.m.Tenure, a.agent) > 0 && !a.result(nil).Unsafe
+	harmless := a.box.m.Tenure.Pulse != 0 && !a.result(nil).Unsafe
 	return a.final != nil && (a.continues() || harmless)
 }
 

@@ -121,7 +121,9 @@ type Role struct {
 	Again bool
 	// Concurrency is 0 unless the file sets it; see MaxTurns.
 	Concurrency int
-	// LeaseTTL is the TTL of the seat's tenures; 0 for the fleet's. A tenure never gets more than the fleet's.
+	// Quick says that the seat's tenures in a fleet rest on their node's pulse.
+	Quick bool
+	// LeaseTTL bounds how long a move waits for a model's turn, and a service for a sign of its node; 0 if it is not set.
 	LeaseTTL time.Duration
 
 	Budget []budget.Cap

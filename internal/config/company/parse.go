@@ -169,6 +169,7 @@ func readRoles(n strictyaml.Place, named declarations) []Role {
 // notForHumans are the fields of a role that only an agent has.
 var notForHumans = [...]struct{ field, why, fix string }{
 	{"placement", "a human holds no seat, so there is nothing to place", "remove placement"},
+	{"failover", "a human holds no seat, so there is nothing to move", "remove failover"},
 	{"lease_ttl", "a human holds no seat, so there is no lease", "remove lease_ttl"},
 	{"runner", "a human has no runner", "remove runner, or write kind: agent"},
 	{"schedules", "a human has no mailbox", "remove schedules"},
@@ -200,7 +201,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 // readRole reads one role. lines has the line of each handle so far.
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
-	fields, ok := n.Retiring("confine").FieldsOr(roleFix, "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "network", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl",
+	fields, ok := n.Retiring("confine").FieldsOr(roleFix, "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "network", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "failover", "lease_ttl",
 		"rules", "bind", "issuers", "approval_titles", "escalate_to", "escalate_within", "language", "texts", "documents", "prompt_editors", "repository",
 	)
 	if !ok {
@@ -246,8 +247,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	}
 	readProgramOf(&role, fields)
 	role.readConcurrency(fields)
-	role.readLeaseTTL(fields)
-	role.warnOfShortLease(fields)
+	role.readFailover(fields)
 	role.readSpending(fields)
 	role.readWeb(fields)
 	role.readTexts(fields)

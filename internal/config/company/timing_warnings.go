@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/config/runners"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
@@ -62,19 +61,4 @@ func warnOfEvery(n strictyaml.Place, d time.Duration) {
 	default:
 		n.Warn(since+", so its time of day drifts", `write cron, such as "0 9 * * *"`)
 	}
-}
-
-// usualLeaseTTL is the lease TTL of a fleet that has not chosen another.
-const usualLeaseTTL = 45 * time.Second
-
-// warnOfShortLease warns if a lost lease would cost the role's runner its work. An echo has none to lose.
-func (r *Role) warnOfShortLease(fields strictyaml.Map) {
-	kind := r.Runner.Traits().Name
-	losesNothing := kind == runners.Model || kind == runners.Echo || kind == runners.Sandbox
-	if r.LeaseTTL == 0 || r.LeaseTTL >= usualLeaseTTL || losesNothing {
-		return
-	}
-	n, _ := fields.Get("lease_ttl")
-	n.Warn("a healthy node can lose so short a lease, and only the runner model resumes its turn: this one starts again, or fails if it has acted",
-		"remove lease_ttl, unless the turns are short and safe to repeat")
 }

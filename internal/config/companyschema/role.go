@@ -61,8 +61,10 @@ func seatKeys() keys {
 		{"tools", mapOf(oneOrMore(scalar)).unset("`{}`").
 			doc("maps a server of the role to up to 512 names of [its tools](../howto/agent-tools.md), in which `*` matches any text. The seat has all tools of a server that is not listed")},
 		{"concurrency", integer(1, company.MaxConcurrency).byDefault(1).doc("how many turns the seat [runs at once](turns.md#what-runs-when): 1 to 1,000")},
-		{"lease_ttl", duration.unset("the fleet's").
-			doc("how long the seat [waits for a lost node](../howto/fleet.md#fail-over-in-seconds): from `5s` up to the fleet's lease TTL")},
+		{"failover", enum("quick", "patient").unset("by the runner").
+			doc("how long the seat [waits for a frozen or cut-off node](../howto/fleet.md#fail-over-in-seconds): `quick` about two seconds, and `patient` the fleet's lease TTL. `model` and `echo` seats are `quick`, and all others `patient`")},
+		{"lease_ttl", duration.unset("none").
+			doc("from `5s` to `1h`. It makes `quick` the default of `failover`. A planned move waits at most this long for a model's turn, and a [service](services.md) this long for a sign of its node")},
 		{"when_broken", enum("settle", "again").byDefault("settle").
 			doc("what happens to a turn that fails after an outside call: `settle` records the failure, and `again` [retries the turn](turns.md#retries)")},
 		{"budget", budget().doc("[caps](budgets.md) on this seat, with the keys of `company.budget`")},

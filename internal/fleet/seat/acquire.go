@@ -163,7 +163,7 @@ func (h *Host) claimEach(ctx context.Context, all []*acquisition, began time.Tim
 	for i, a := range all {
 		asked[i] = commands.Claiming{Lease: events.SeatLease(a.handle), Claim: h.cfg.claim(h.EndOf)}
 		asked[i].Claim.Saga, asked[i].Claim.Seen = a.saga, a.seen
-		asked[i].Claim.ShortTTL = h.shortTTL(a.handle)
+		asked[i].Claim.Pulse, asked[i].Claim.Revoked = h.pulseFor(a.handle), h.revocationOf
 	}
 	for i, c := range h.deps.Leases.ClaimEach(claiming, asked, h.deps.LogClock.UnseenFor) {
 		a := all[i]
@@ -178,9 +178,10 @@ func (h *Host) claimEach(ctx context.Context, all []*acquisition, began time.Tim
 		s := &holding{tenure: a.tenure, good: sent, established: make(chan struct{})}
 		s.enter(acquiring)
 		h.held[a.handle] = s
+		outlived := a.tenure.Pulse != 0 && a.tenure.Pulse != h.pulse.tenure.Epoch
 		h.mu.Unlock()
-		if a.tenure.ShortTTL > 0 {
-			poke(h.hurry)
+		if outlived { // the pulse has ended while the claim was on its way
+			h.lost(context.WithoutCancel(ctx), a.tenure, events.ReasonPulseLost)
 		}
 	}
 }
@@ -196,9 +197,7 @@ func (h *Host) takeOverEach(ctx context.Context, all []*acquisition) {
 
 	var urgent, others []*acquisition
 	var last uint64
-	ttl := h.cfg.TTL
 	for _, a := range all {
-		ttl = min(ttl, h.cfg.ttlOf(a.tenure))
 		last = max(last, a.tenure.Last)
 		if a.maySleep && h.deps.Sleep != nil {
 			others = append(others, a)
@@ -210,7 +209,7 @@ func (h *Host) takeOverEach(ctx context.Context, all []*acquisition) {
 	h.takeOver(ctx, h.lull(ctx, others))
 
 	// That took its time, so the view is mostly there already.
-	gated := h.gateClaim(ctx, last, ttl)
+	gated := h.gateClaim(ctx, last)
 	for _, a := range all {
 		a.err = cmp.Or(a.err, gated)
 	}

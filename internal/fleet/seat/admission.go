@@ -21,8 +21,8 @@ func (e *NotHeldError) Error() string {
 	return fmt.Sprintf("seat %q is not owned here at epoch %d", e.Handle, e.Epoch)
 }
 
-// StaleError: this node holds the seat, but its last renewal failed (A2) or is too old to start a turn (A1).
-// The next renewal that succeeds ends this.
+// StaleError: this node holds the seat, but its last renewal failed (A2) or is too old to start a turn (A1), or its
+// pulse is stale. The next renewal that succeeds ends this.
 type StaleError struct {
 	Handle string
 	Age    time.Duration // of the newest proof
@@ -45,8 +45,8 @@ func (e *StoppedError) Error() string {
 
 // MayStart says whether a turn may start on the seat now, and under which
 // epoch: only while the newest stored renewal was sent within one
-// heartbeat, so that the turn is owned for at least TTL − heartbeat (A1). The
-// error is *NotHeldError or *StaleError. It judges the lease alone: a seat that sleeps
+// heartbeat, so that the turn is owned for at least TTL − heartbeat (A1), and while the pulse of a
+// quick seat is fresh. The error is *NotHeldError or *StaleError. It judges the lease alone: a seat that sleeps
 // has no inbox to ask, and its inbox waits until component.Held.Established.
 func (x *holdings) MayStart(handle string) (uint64, error) {
 	epoch, err := x.mayStart(handle)
@@ -61,8 +61,11 @@ func (x *holdings) mayStart(handle string) (uint64, error) {
 	if !ok || !s.runs() || x.withdrawn.Load() {
 		return 0, &NotHeldError{Handle: handle}
 	}
+	if x.paused(s) {
+		return 0, &StaleError{handle, clock.HolderElapsed(x.pulse.proved, x.deps.Now())}
+	}
 	age := clock.HolderElapsed(s.good, x.deps.Now())
-	if age <= x.cfg.heartbeatOf(s.tenure) && !s.unrenewed {
+	if age <= x.cfg.Heartbeat() && !s.unrenewed {
 		return s.tenure.Epoch, nil
 	}
 	if !s.stale {
@@ -78,6 +81,8 @@ func (x *holdings) mayStart(handle string) (uint64, error) {
 // call. It does not refuse because the broker does not answer, or because a teardown
 // cannot be proven (F3). The error is *NotHeldError, or *StoppedError, which is checked
 // last (F4).
+//
+// While the pulse of a quick seat is stale, Fence waits: until it is renewed or the tenure is lost, which takes at most the TTL.
 func (x *holdings) Fence(handle string, epoch uint64) error {
 	err := x.fence(handle, epoch)
 	x.observeDenial(GateFence, err)
@@ -87,14 +92,20 @@ func (x *holdings) Fence(handle string, epoch uint64) error {
 func (x *holdings) fence(handle string, epoch uint64) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	s, ok := x.held[handle]
-	if !ok || s.tenure.Epoch != epoch || s.phase == letGo || s.phase == flushed || s.over || x.expired(s) {
-		return &NotHeldError{handle, epoch}
+	for ; ; x.unpaused.Wait() {
+		s, ok := x.held[handle]
+		switch {
+		case !ok || s.tenure.Epoch != epoch:
+			return &NotHeldError{handle, epoch}
+		case s.phase == letGo || s.phase == flushed || s.over || x.expired(s):
+			return &NotHeldError{handle, epoch}
+		case x.paused(s): // before stopped, which lets the seat post
+		case s.stopped:
+			return &StoppedError{handle}
+		default:
+			return nil
+		}
 	}
-	if s.stopped {
-		return &StoppedError{handle}
-	}
-	return nil
 }
 
 // expired says whether the tenure's bought time is over by the holder's clocks.
@@ -102,7 +113,7 @@ func (x *holdings) fence(handle string, epoch uint64) error {
 func (x *holdings) expired(s *holding) bool { return x.expiredAt(s, x.deps.Now()) }
 
 func (x *holdings) expiredAt(s *holding, now clock.Instant) bool {
-	return clock.HolderElapsed(s.good, now) >= x.cfg.ttlOf(s.tenure)
+	return clock.HolderElapsed(s.good, now) >= x.cfg.TTL
 }
 
 // StopTurn closes the fence of the seat's turn in flight on behalf of a person,

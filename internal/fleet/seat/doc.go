@@ -1,6 +1,6 @@
 // Package seat has the host of a node. The host decides which seats the node takes
 // and gives back, renews their leases, and decides whether a turn may start and go
-// on. It also keeps the node's own lease, its presence.
+// on. It also keeps the node's own leases: its presence and its pulse.
 //
 // Guarantees. MayStart and Fence judge by the last renewal in the log, counted by the
 // holder's clock from before it was sent (A1, F2). So no flag has to be cleared in

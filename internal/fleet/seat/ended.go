@@ -49,13 +49,19 @@ func (h *Host) Ended(ctx context.Context, secret string) error {
 	}
 }
 
-// hearEnd asks for a pass when a process has ended, and again when a claim that it had sent is stored after that.
+// hearEnd asks for a pass when a pulse is revoked or a process has ended, and again when a claim that it had sent is stored after its end.
 func (h *Host) hearEnd(r events.Recorded) {
 	switch e := r.Event.(type) {
 	case events.NodeEnded:
 		h.lastEnd.Store(&projections.ProcessEnd{Owner: e.Owner, Position: r.Seq})
 		if r.Meta.Source == h.deps.Self {
 			h.log.Info(logEndRecorded, "ended", e.Owner)
+		}
+		poke(h.regain)
+	case events.PulseRevoked:
+		h.lastEnd.Store(&projections.ProcessEnd{Position: r.Seq})
+		if r.Meta.Source == h.deps.Self {
+			h.log.Warn(logPulseRevoked, keyOwner, e.Owner, "silent_for", e.Unseen.Duration(), "do", "see whether that node runs and reaches the others; its quick seats move now")
 		}
 		poke(h.regain)
 	case events.LeaseClaimed:
@@ -65,7 +71,7 @@ func (h *Host) hearEnd(r events.Recorded) {
 	}
 }
 
-// afterEnd reports whether a process has ended within the last TTL. A pass that fails in this time is soon repeated,
+// afterEnd reports whether a process or a pulse has ended within the last TTL. A pass that fails in this time is soon repeated,
 // because the log often elects its leaders then.
 func (h *Host) afterEnd() bool {
 	end := h.lastEnd.Load()

@@ -51,11 +51,11 @@ type Sight struct {
 	// presences first (V1).
 	Older []Older
 
-	latency time.Duration                        // of the log, when it was asked for the presences
-	level   int                                  // the fleet's feature level
-	removed map[string]bool                      // by id, whether an operator has removed the node
-	ended   map[events.Incarnation]bool          // the processes that are proven to have ended
-	unseen  map[events.Incarnation]time.Duration // see Host.Unseen
+	latency time.Duration                     // of the log, when it was asked for the presences
+	level   int                               // the fleet's feature level
+	removed map[string]bool                   // by id, whether an operator has removed the node
+	ended   map[events.Incarnation]bool       // the processes that are proven to have ended
+	revoked map[string]projections.Revocation // by node id
 }
 
 // Owner is who has a seat's newest tenure.
@@ -63,9 +63,13 @@ type Owner struct {
 	Incarnation events.Incarnation
 	Preferred   string // of the newest claim, also after a release
 	Held        bool
+	Pulse       uint64 // that the tenure names
 	// Never: no tenure of the seat is in the log, as far as the view has read it.
 	Never bool
 }
+
+// unpulsed reports whether the tenure's pulse is revoked, so that the seat can be claimed.
+func (s Sight) unpulsed(o Owner) bool { return s.revoked[o.Incarnation.NodeID()].Frees(o.Pulse) }
 
 // Presence is a node's presence lease by its newest event.
 type Presence struct {
@@ -95,7 +99,7 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 	here := h.phases()
 	preferred := make(map[string]string, len(here))
 	v := placement.Hints{
-		Seats: s.Seats, Nodes: others, Unseen: s.unseen, Failing: h.handoffs.Failing(), Revision: earlier.revision,
+		Seats: s.Seats, Nodes: others, Failing: h.handoffs.Failing(), Revision: earlier.revision,
 		Owners: func(yield func(string, events.Incarnation) bool) {
 			for handle, o := range s.Owners {
 				if o.Never {
@@ -105,13 +109,14 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 				// A company may be large, and seats at live peers are seldom tried, so their order hardly matters.
 				_, own := here[handle]
 				_, atPeer := others[o.Incarnation]
-				if own || !o.Held || !atPeer {
+				taken := o.Held && !s.unpulsed(o)
+				if own || !taken || !atPeer {
 					preferred[handle] = o.Preferred
 				}
 
 				// The node knows what it has better than any view does. It counts such a seat once,
 				// also if the lease is another node's by now.
-				if o.Held && !own && !yield(handle, o.Incarnation) {
+				if taken && !own && !yield(handle, o.Incarnation) {
 					return
 				}
 			}
@@ -137,16 +142,13 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 				v.Busy[handle] = h.deps.Gates.Busy(handle)
 			}
 		case leaving, flushed, letGo, absent: // going already: given back once, and no room is kept for it
-			if h.regains(handle) { // or else the node would fill this room with a peer's seat
-				v.Held = append(v.Held, handle)
-			}
 		}
 	}
 	return v
 }
 
 // reclaimable counts the seats that an adaptive pass need not leave to nodes that it does not see yet: those that this
-// node had before it restarted, those of an ended process, and under local coordination, which has no other nodes, all.
+// node had before it restarted, those of an ended process or a revoked pulse, and under local coordination, which has no other nodes, all.
 func (h *Host) reclaimable(s Sight) (n int) {
 	if !h.cfg.Limits.Adaptive || len(s.Owners) <= firstClaims {
 		return 0
@@ -154,7 +156,8 @@ func (h *Host) reclaimable(s Sight) (n int) {
 	alone := h.cfg.Local != "" && h.cfg.DeadOwners == nil // a node of a fleet names its lock too
 	for _, o := range s.Owners {
 		own := o.Held && o.Incarnation == h.deps.Self
-		if !own && (alone || o.Preferred == h.cfg.NodeID || s.ended[o.Incarnation]) {
+		orphan := s.ended[o.Incarnation] || s.unpulsed(o)
+		if !own && (alone || o.Preferred == h.cfg.NodeID || orphan) {
 			n++
 		}
 	}

@@ -89,10 +89,10 @@ func (h *Host) ProtocolGate() *ProtocolGate { return &h.gate }
 
 // gateClaim judges the gate again at a claim's own position: a node of an older
 // build that came up before the claim, and after the pass looked, is seen there.
-// One that came later finds the seat held. ttl is the shortest of the claimed leases.
-func (h *Host) gateClaim(ctx context.Context, position uint64, ttl time.Duration) error {
+// One that came later finds the seat held.
+func (h *Host) gateClaim(ctx context.Context, position uint64) error {
 	// To give up costs a release and another claim, which every view that is behind must read too.
-	ctx, cancel := context.WithTimeout(ctx, max(gateTimeout, h.cfg.TTL/3, ttl))
+	ctx, cancel := context.WithTimeout(ctx, max(gateTimeout, h.cfg.TTL))
 	defer cancel()
 	seen, err := h.deps.Fleet.OlderNodes(ctx, position)
 	if err != nil {

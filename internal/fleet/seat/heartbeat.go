@@ -1,7 +1,6 @@
 package seat
 
 import (
-	"cmp"
 	"context"
 	"math/rand/v2"
 	"time"
@@ -26,24 +25,13 @@ const (
 	roundBeats = 2
 )
 
-// heart renews leases in rounds. A host has one for the leases with the fleet's TTL and one for short
-// leases, so that neither kind waits for the other's answers or is bound by its deadlines.
-type heart struct {
-	*Host
-	short bool
-}
-
-// keeps reports whether the seat is this heart's to renew.
-func (h heart) keeps(s *holding) bool { return h.short == (s.tenure.ShortTTL > 0) }
+// heart renews the presence and the seats in rounds.
+type heart struct{ *Host }
 
 // run renews until ctx ends. A round is due so long after the one before
 // was begun, not ended: slow answers must not make a holder stale (A4).
 func (h heart) run(ctx context.Context) {
-	name, hurry := "heartbeat", chan struct{}(nil)
-	if h.short {
-		name, hurry = "heartbeat of short leases", h.hurry
-	}
-	duty := h.deps.Watchdog.Watch(name)
+	duty := h.deps.Watchdog.Watch("heartbeat")
 	defer duty.Done()
 	last, pause := time.Now(), earliestBeat
 	for {
@@ -52,9 +40,6 @@ func (h heart) run(ctx context.Context) {
 		case <-ctx.Done():
 			timer.Stop()
 			return
-		case <-hurry:
-			timer.Stop()
-			continue
 		case <-timer.C:
 		}
 		duty.Waits(0)
@@ -67,31 +52,10 @@ func (h heart) run(ctx context.Context) {
 	}
 }
 
-// part is a part of the shortest heartbeat that this heart has to keep.
-func (h heart) part(of float64) time.Duration {
-	ttl := h.cfg.TTL
-	if h.short {
-		ttl = cmp.Or(h.presence.currentPace(), ttl)
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		for _, s := range h.held { // a tenure keeps its TTL when the company changes
-			ttl = min(ttl, h.cfg.ttlOf(s.tenure))
-		}
-	}
-	return time.Duration(of * float64(ttl/3))
-}
+// part is a part of a heartbeat.
+func (h heart) part(of float64) time.Duration { return time.Duration(of * float64(h.cfg.Heartbeat())) }
 
-// renewsPresence reports whether the presence, which is good for left, belongs into this heart's round. While
-// the company has short leases it goes with those, unless their rounds are too short for a slow log.
-func (h heart) renewsPresence(left time.Duration) bool {
-	pace := h.presence.currentPace()
-	if h.short {
-		return pace > 0
-	}
-	return pace == 0 || h.cfg.TTL-left > pace
-}
-
-// beat renews everything this heart keeps in one round and says whether all of
+// beat renews everything in one round and says whether all of
 // it was answered.
 func (h heart) beat(ctx context.Context) bool {
 	ts := h.renewable()
@@ -136,11 +100,11 @@ func (h heart) renewable() []commands.Tenure {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	ts := make([]commands.Tenure, 0, len(h.held)+1)
-	if t, left, has := h.presence.current(); has && h.renewsPresence(left) {
+	if t, _, has := h.presence.current(); has {
 		ts = append(ts, t)
 	}
 	for _, handle := range h.handles() {
-		if s := h.held[handle]; h.keeps(s) && s.phase != letGo && !s.refused {
+		if s := h.held[handle]; s.phase != letGo && !s.refused {
 			ts = append(ts, s.tenure)
 		}
 	}
@@ -153,12 +117,12 @@ func (h heart) renewable() []commands.Tenure {
 // caller holds h.mu.
 func (h heart) expiring(fn func(t commands.Tenure, left time.Duration)) {
 	now := h.deps.Now()
-	if t, left, has := h.presence.current(); has && !h.short {
+	if t, left, has := h.presence.current(); has {
 		fn(t, left)
 	}
 	for _, handle := range h.handles() {
-		if s := h.held[handle]; h.keeps(s) && !s.over && s.phase != undead && s.phase != letGo {
-			fn(s.tenure, h.cfg.ttlOf(s.tenure)-clock.HolderElapsed(s.good, now))
+		if s := h.held[handle]; !s.over && s.phase != undead && s.phase != letGo {
+			fn(s.tenure, h.cfg.TTL-clock.HolderElapsed(s.good, now))
 		}
 	}
 }
@@ -215,6 +179,7 @@ func (h *Host) lost(ctx context.Context, t commands.Tenure, reason events.Reason
 	}
 	h.mu.Unlock()
 	if mine {
+		h.unpaused.Broadcast()
 		h.work.Go(func() { h.release(ctx, t.Lease.ID, t.Epoch, component.Fenced, reason) })
 	}
 }

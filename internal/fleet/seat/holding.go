@@ -28,6 +28,9 @@ type holdings struct {
 	mu     sync.Mutex // guards what follows; never held while calling out
 	held   map[string]*holding
 	failed map[string]time.Time // seats that could not be brought up here, and when
+	pulse  pulse
+	// unpaused is broadcast when the pulse is renewed, and when a tenure is lost.
+	unpaused sync.Cond
 }
 
 // handles lists the seats held in any phase, sorted. The caller holds x.mu.
@@ -77,7 +80,7 @@ func (x *holdings) Lasts(handle string) (left time.Duration, held bool) {
 	if !ok || s.over || s.phase == letGo {
 		return 0, false
 	}
-	return x.cfg.ttlOf(s.tenure) - clock.HolderElapsed(s.good, x.deps.Now()), true
+	return x.cfg.TTL - clock.HolderElapsed(s.good, x.deps.Now()), true
 }
 
 // Unproven says how long each seat's teardown has been failing, by handle; it
@@ -113,7 +116,7 @@ func (x *holdings) renewed(t commands.Tenure, sent clock.Instant) bool {
 	}
 	s.tenure.Last, s.good, s.unrenewed = t.Last, sent, false
 	// A renewal whose answer was held up by an outage proves the past, not the present.
-	if s.stale && clock.HolderElapsed(sent, x.deps.Now()) <= x.cfg.heartbeatOf(s.tenure) {
+	if s.stale && clock.HolderElapsed(sent, x.deps.Now()) <= x.cfg.Heartbeat() {
 		s.stale = false
 		x.log.Info(logAdmissionBack, keySeat, t.Lease.ID, keyEpoch, t.Epoch)
 	}

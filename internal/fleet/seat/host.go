@@ -1,7 +1,6 @@
 package seat
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -41,12 +40,6 @@ type Config struct {
 // Heartbeat is how often a holder renews at the latest (L7).
 func (c Config) Heartbeat() time.Duration { return c.TTL / 3 }
 
-// ttlOf returns the TTL of a tenure.
-func (c Config) ttlOf(t commands.Tenure) time.Duration { return cmp.Or(t.ShortTTL, c.TTL) }
-
-// heartbeatOf is Heartbeat for a tenure.
-func (c Config) heartbeatOf(t commands.Tenure) time.Duration { return c.ttlOf(t) / 3 }
-
 // Leases writes and reads leases; *commands.Shell does.
 type Leases interface {
 	Lease(ctx context.Context, l events.Lease) (aggregates.Lease, error)
@@ -61,6 +54,8 @@ type Leases interface {
 	Report(ctx context.Context, t commands.Tenure, facts events.NodeFacts) (commands.Tenure, error)
 	// EndNode records that a process has ended, unless that is on record.
 	EndNode(ctx context.Context, owner events.Incarnation, secret string) error
+	// RevokePulse ends a node's pulse if it has lapsed, and returns the lease as it is afterwards.
+	RevokePulse(ctx context.Context, node string, unseen commands.Unseen) (aggregates.Lease, error)
 	// Level returns the fleet's feature level, or a lower one.
 	Level() int
 }
@@ -114,6 +109,11 @@ type Deps struct {
 	// Renewed is told, after every round, which seats were renewed: turns that were deferred may
 	// start now (A2). It must not block.
 	Renewed func(handles []string)
+	// Pulses is nil for a node that can have no peers. Otherwise Quick tells which roles ask for a quick failover, and
+	// Pulsed is told of each renewal of the pulse. Neither may block.
+	Pulses PulseLog
+	Quick  func(handle string) bool
+	Pulsed func()
 	// Copies, unless nil, is asked by each sweep. It must not block.
 	Copies func() CopyReport
 	// Progress is told how a shutdown goes on; may be nil.
@@ -141,12 +141,11 @@ type Host struct {
 
 	wake   chan struct{} // one slot: an early pass is wanted
 	freed  chan struct{} // one slot: a lease was given back, or a handoff is over, since
-	hurry  chan struct{} // one slot: short leases may need their renewal sooner than planned
-	regain chan struct{} // one slot: leases can be claimed that must not wait: a lost short one, or those of an ended process
+	regain chan struct{} // one slot: leases can be claimed that must not wait: quick ones, or those of an ended process
 	work   sync.WaitGroup
 	life   context.Context // of Run; ends when the node has given everything back
 
-	lastEnd atomic.Pointer[projections.ProcessEnd] // the newest node-ended that Edge was given; nil for none
+	lastEnd atomic.Pointer[projections.ProcessEnd] // the newest node-ended or pulse-revoked that Edge was given; nil for none
 
 	// What the last pass found, to be read between two passes.
 	lastPass  atomic.Pointer[Pass]
@@ -162,8 +161,9 @@ func New(cfg Config, deps Deps) *Host {
 		holdings: &holdings{cfg: cfg, deps: deps, log: log, held: map[string]*holding{}, failed: map[string]time.Time{}},
 		presence: &presence{cfg: cfg, deps: deps, log: log, telling: make(chan struct{}, 1)},
 		wake:     make(chan struct{}, 1), freed: make(chan struct{}, 1),
-		hurry: make(chan struct{}, 1), regain: make(chan struct{}, 1),
+		regain: make(chan struct{}, 1),
 	}
+	h.unpaused.L = &h.mu
 	h.lastPass.Store(&Pass{})
 	h.presences.Store(&rollCall{})
 	h.refusals.first = firstRefusal * cfg.SweepInterval
@@ -250,8 +250,7 @@ func (h *Host) Run(ctx context.Context) error {
 	beating, stop := context.WithCancel(context.WithoutCancel(ctx))
 	h.life = beating // before this node holds a seat
 	var beats sync.WaitGroup
-	beats.Go(func() { heart{Host: h}.run(beating) })
-	beats.Go(func() { heart{Host: h, short: true}.run(beating) })
+	beats.Go(func() { heart{h}.run(beating) })
 	beats.Go(func() { h.handoffs.Run(beating) })
 	(&sweeper{Host: h, batch: h.cfg.Limits.batch()}).run(ctx)
 	leaving, cancel := context.WithTimeout(beating, leaveTimeout)

@@ -55,10 +55,11 @@ func (s *Sighting) Look(ctx context.Context) (Sight, error) {
 	sight.latency = time.Since(asked)
 	for i := range sight.Presences {
 		// A node below the fleet's level can run no seat. It must get no share.
-		// Nor must a removed one, which looks alive for one TTL to each node that starts.
+		// Nor must a removed one, which looks alive for one TTL to each node that starts, or one without its pulse.
 		p := &sight.Presences[i]
 		p.Ended = sight.ended[p.Owner]
-		if level.Reported(p.Facts.Level) < sight.level || sight.removed[p.Owner.NodeID()] {
+		id := p.Owner.NodeID()
+		if level.Reported(p.Facts.Level) < sight.level || sight.removed[id] || sight.revoked[id].Silent == p.Owner {
 			p.Facts.Withdrawn = true
 		}
 	}
@@ -91,10 +92,12 @@ func (s *Sighting) look(r projections.Reader) (Sight, error) {
 		return Sight{}, err
 	}
 	sight.removed = map[string]bool{}
+	sight.revoked = map[string]projections.Revocation{}
 	sight.ended = map[events.Incarnation]bool{}
 	for _, n := range fleet.Nodes {
 		sight.Older = appendOlder(sight.Older, s.Protocol, events.NodeLease(n.ID), n.Holder)
 		sight.removed[n.ID] = n.Removed != nil
+		sight.revoked[n.ID] = n.Revoked
 		for _, end := range n.Ends {
 			sight.ended[end.Owner] = true
 		}

@@ -62,13 +62,14 @@ func (o *roster) seeSeat(s projections.Seat) {
 	owner := Owner{Preferred: s.Preferred, Never: s.Epoch == 0}
 	if s.Holder != nil {
 		owner.Incarnation, owner.Held = s.Holder.Owner, true
+		owner.Pulse = s.Holder.Pulse
 		entry.protocol = s.Holder.Protocol
 	}
 	o.owners[entry.seat.Handle] = owner
 }
 
 func samePlacement(a, b placement.Seat) bool {
-	return a.Node == b.Node && a.LeaseTTL == b.LeaseTTL && maps.Equal(a.Labels, b.Labels)
+	return a.Node == b.Node && maps.Equal(a.Labels, b.Labels)
 }
 
 // update brings the roster up to what r has. After an error the mark is as it was, so

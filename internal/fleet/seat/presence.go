@@ -36,9 +36,6 @@ type presence struct {
 	revision uint64 // of the company, as applied here
 	owed     bool   // the fleet may not know all of this yet, and the next pass reports it
 
-	pace    time.Duration // the company's shortest TTL; 0 if it has no short lease
-	resumed clock.Instant // since when the presence has been renewed at that pace
-
 	posture   string // see Host.SetPosture
 	withdrawn bool
 	copies    CopyReport
@@ -107,7 +104,6 @@ func (p *presence) ensure(ctx context.Context) bool {
 	switch {
 	case err == nil:
 		p.tenure, p.proved, p.refused = &t, sent, nil
-		p.resumed = p.deps.Now()
 		p.log.Info(logPresence, keyOwner, t.Owner, keyEpoch, t.Epoch)
 	case errors.As(err, &other):
 		p.refused = p.inUse(*other)
@@ -257,9 +253,6 @@ func (p *presence) renewed(t commands.Tenure, sent clock.Instant) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.tenure != nil && p.tenure.Epoch == t.Epoch {
-		if now := p.deps.Now(); p.overdue(now) {
-			p.resumed = now
-		}
 		p.tenure.Last, p.proved = t.Last, sent
 	}
 }

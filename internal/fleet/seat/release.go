@@ -151,7 +151,7 @@ func (h *Host) gone(handle string) {
 	h.mu.Lock()
 	s := h.held[handle]
 	s.enter(absent)
-	lost := s.lostShort()
+	again := s.reason == events.ReasonPulseLost || s.reason == events.ReasonFailover
 	nap := s.nap
 	delete(h.held, handle)
 	h.mu.Unlock()
@@ -159,7 +159,7 @@ func (h *Host) gone(handle string) {
 		nap.unwatch()
 	}
 	poke(h.freed)
-	if lost {
+	if again {
 		poke(h.regain)
 	}
 }
@@ -171,7 +171,7 @@ func (h heart) retry(ctx context.Context) {
 	defer h.mu.Unlock()
 	for handle, s := range h.held {
 		untold := s.runs() && s.untold
-		if !h.keeps(s) || !untold && s.phase != undead && s.phase != letGo {
+		if !untold && s.phase != undead && s.phase != letGo {
 			continue
 		}
 		if s.phase == undead {

@@ -2,7 +2,6 @@ package seat
 
 import (
 	"context"
-	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/lib/clock"
@@ -10,9 +9,8 @@ import (
 
 // rollCall has the presences that a pass read.
 type rollCall struct {
-	at     clock.Instant // before they were read
-	all    []Presence
-	unseen map[events.Incarnation]time.Duration // see Host.Unseen
+	at  clock.Instant // before they were read
+	all []Presence
 }
 
 // look looks at the fleet and keeps the presences for Seen and Silent.
@@ -20,8 +18,7 @@ func (h *Host) look(ctx context.Context) (Sight, error) {
 	at := h.deps.Now()
 	sight, err := h.deps.Fleet.Look(ctx)
 	if err == nil {
-		sight.unseen = h.unseen(sight)
-		h.presences.Store(&rollCall{at, sight.Presences, sight.unseen})
+		h.presences.Store(&rollCall{at, sight.Presences})
 	}
 	return sight, err
 }

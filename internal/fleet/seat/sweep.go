@@ -28,7 +28,7 @@ type Pass struct {
 	free       int   // seats without a holder, before its claims
 	rests      bool  // the next pass is put off
 	swept      Swept // for the observer
-	leftUrgent bool  // a seat with a short lease or an ended holder may be waiting, because the log did not answer
+	leftUrgent bool  // the pulse, or a seat whose holder has ended or lost its pulse, may be waiting, because the log did not answer
 
 	// The presences as this pass or a late one before it saw them, and as they
 	// were seen about an interval before that: a seat is given back only if it
@@ -73,9 +73,7 @@ type sweeper struct {
 
 	widenedFor *projections.ProcessEnd // see widenAfterEnd
 
-	shortTTLs    []time.Duration // of the company's seats, each once
-	capped       []string        // seats whose lease_ttl is above the fleet's
-	waitingSince time.Time       // since when every pass has left urgent seats waiting; zero if the last has not
+	waitingSince time.Time // since when every pass has left urgent seats waiting; zero if the last has not
 
 	lagging  int       // see checkCopies
 	lagAlarm time.Time // when watchLag warns next; zero while the view is level
@@ -107,7 +105,7 @@ func (w *sweeper) caughtUp() bool {
 // run runs a pass every interval, and early ones as P5 allows: one for a
 // wake within an interval, and one at the moment the next lease can lapse.
 // A pass that was withheld is repeated once the node has caught up; within a TTL of the start, the first
-// interval begins anew then. The loss of a short lease and the end of a process bring a pass at once.
+// interval begins anew then. The loss of a pulse and the end of a process bring a pass at once.
 // On a slow log, see rests.
 func (w *sweeper) run(ctx context.Context) {
 	w.beat = w.deps.Watchdog.Watch("sweep")
@@ -166,6 +164,22 @@ func (w *sweeper) run(ctx context.Context) {
 	}
 }
 
+// passAgain is the first pause before a pass is repeated that left urgent seats waiting.
+const passAgain = 250 * time.Millisecond
+
+// nextPass returns when an early pass is due after this one; 0 for none. Urgent seats that it has left waiting cannot wait
+// for the next interval. But each start that fails costs an epoch, so the pauses grow with the time that this has lasted.
+func (w *sweeper) nextPass(pass Pass) time.Duration {
+	if !pass.leftUrgent {
+		w.waitingSince = time.Time{}
+		return pass.NextLapse
+	}
+	if w.waitingSince.IsZero() {
+		w.waitingSince = time.Now()
+	}
+	return sooner(pass.NextLapse, max(passAgain, time.Since(w.waitingSince)/4), true)
+}
+
 // reschedule notes whether a pass is to be repeated, and begins or ends a rest.
 func (w *sweeper) reschedule(due *time.Timer, pass Pass, regular bool, intervalEnds time.Time) {
 	w.withheld = pass.swept.End == SweepWithheld || pass.lag.blocksClaims()
@@ -210,9 +224,10 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	}
 	if err != nil {
 		w.log.Warn(logSweepFailed, "what", "look at the fleet", keyErr, err)
-		return Pass{swept: Swept{End: SweepFailed}, NextLapse: sooner(0, passAgain, len(w.shortTTLs) > 0), leftUrgent: w.afterEnd()}
+		return Pass{swept: Swept{End: SweepFailed}, leftUrgent: w.afterEnd()}
 	}
-	w.learnTTLs(sight.Seats)
+	w.beat.Waits(claimTimeout)
+	pulsing := w.ensurePulse(ctx, sight.Seats)
 	w.started = w.started || !sight.lag().blocksClaims()
 	w.giveBackUnheld(ctx, sight, func() { w.beat.Waits(claimTimeout) })
 	before := *w.lastPass.Load()
@@ -236,7 +251,7 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	pass := Pass{
 		Held: plan.Held, Capacity: plan.Capacity, Full: plan.Full, Unplaceable: plan.Unplaceable,
 		recent: recent, earlier: earlier, lag: sight.lag(), free: plan.Free,
-		rests: w.cfg.Limits.Adaptive && len(w.shortTTLs) == 0 && rests(sight.latency, len(sight.Seats), plan),
+		rests: w.cfg.Limits.Adaptive && rests(sight.latency, len(sight.Seats), plan),
 	}
 	w.handoffs.Recall(ctx, view)
 	pass.Released = w.giveBackExcess(ctx, sight, view, plan)
@@ -244,7 +259,8 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	if w.gatePass(ctx, sight.Older) == nil {
 		var unanswered bool
 		pass.Claimed, pass.NextLapse, unanswered = w.claimPlanned(ctx, plan, sight)
-		pass.leftUrgent = unanswered && (w.afterEnd() || w.anyFreeShort(plan.Claim, view))
+		pass.leftUrgent = !pulsing || unanswered && w.afterEnd()
+		w.matchFailover(ctx, view)
 	}
 	pass.NextLapse = w.nextPeerLapse(pass.NextLapse, sight)
 	pass.swept = w.sweptAfter(sight, pass, view, plan)
@@ -261,7 +277,6 @@ func (w *sweeper) nextPeerLapse(next time.Duration, s Sight) time.Duration {
 	for _, p := range s.Presences {
 		if p.Owner != w.deps.Self && w.live(p) {
 			next = w.nextLapse(next, p.Last, w.cfg.TTL)
-			next = w.nextSilence(next, p, s.unseen)
 		}
 	}
 	return next
@@ -372,9 +387,6 @@ func (w *sweeper) observeSweep(pass Pass, took time.Duration) {
 // watched is what a node that runs no seats sees of the others.
 func (w *sweeper) watched(ctx context.Context) Swept {
 	sight, err := w.look(ctx)
-	if err == nil {
-		w.learnTTLs(sight.Seats)
-	}
 	if err != nil || w.deps.Observe == nil {
 		return Swept{End: SweepIdle}
 	}

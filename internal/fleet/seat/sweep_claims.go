@@ -111,9 +111,6 @@ func (w *sweeper) notAcquired(handle string, err error, next time.Duration) (tim
 	var reserved *aggregates.ReservedError
 	switch {
 	case errors.As(err, &other):
-		if _, known := w.deps.LogClock.UnseenFor(other.Last); !known && other.TTL < w.cfg.TTL {
-			return sooner(next, other.TTL, true), true // it has just been renewed
-		}
 		return w.nextLapse(next, other.Last, other.TTL), true
 	case errors.As(err, &reserved): // its handoff is under way
 		return w.nextReserved(next, reserved), true

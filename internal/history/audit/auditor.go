@@ -51,6 +51,7 @@ type Auditor struct {
 	attestations attestations
 	periods      periods
 	witnesses    witnesses
+	revocations  map[uint64]events.PulseRevoked // by position; only those that entitle to a claim
 }
 
 // nobody is the lease of findings that are not about a lease.
@@ -80,7 +81,8 @@ func New(s events.Subjects) *Auditor {
 		duties:  duties{due: map[declaration]time.Time{}, parked: map[[2]string]aggregates.ParkedMail{}, retiring: map[string]bool{}, erasures: map[string]bool{}, blocks: map[string]bool{}},
 		estate:  estate{snapshots: map[uint64]bool{}, records: map[records.Key]version{}},
 
-		witnesses: witnesses{digests: map[events.Incarnation]string{}, ends: map[uint64]events.Incarnation{}},
+		revocations: map[uint64]events.PulseRevoked{},
+		witnesses:   witnesses{digests: map[events.Incarnation]string{}, ends: map[uint64]events.Incarnation{}},
 	}
 }
 

@@ -12,6 +12,9 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 	case events.LeaseRenewed:
 		a.extended(rec, e.Lease, e.Epoch, e.Owner, "was renewed")
 		a.namedTTL(e.Lease, e.Epoch, e.Owner, e.TTL, "was renewed")
+		a.namedPulse(e)
+	case events.PulseRevoked:
+		a.pulseRevoked(rec, e)
 	case events.NodeReported:
 		a.said(e.Owner, &e.Node)
 		a.extended(rec, e.Lease, e.Epoch, e.Owner, "reported on its node")

@@ -14,6 +14,7 @@ type lease struct {
 	state   aggregates.Lease
 	highest uint64        // epoch ever claimed
 	ttl     events.Millis // of the claim in force
+	pulse   uint64        // of the same
 	claims  int
 	claimed uint64                     // sequence of the newest claim
 	tenures []tenure                   // of a seat, as claimed; records of other streams name them
@@ -90,7 +91,11 @@ func (a *Auditor) claimed(rec events.Recorded, e events.LeaseClaimed) {
 	}
 	l.state = aggregates.EvolveLease(l.state, rec.Seq, e)
 	l.highest = max(l.highest, e.Epoch)
-	l.ttl, l.doubted = e.TTL, false
+	l.ttl, l.pulse = e.TTL, e.Pulse
+	if e.Lease.Kind == events.KindPulse { // its renewals may state less than its claim
+		l.ttl = events.MillisOf(events.PulseTTL)
+	}
+	l.doubted = false
 
 	l.claims++
 	l.claimed = rec.Seq
@@ -104,7 +109,7 @@ func (a *Auditor) claimed(rec events.Recorded, e events.LeaseClaimed) {
 }
 
 // entitled judges the right to a claim: the lease was free, or the claim proves
-// that the tenure it takes over had lapsed or its holder was dead
+// that the tenure it takes over had lapsed, had lost its pulse, or that its holder was dead
 // (docs/design/leases.md).
 func (a *Auditor) entitled(l *lease, e events.LeaseClaimed) {
 	s := l.state
@@ -128,10 +133,12 @@ func (a *Auditor) entitled(l *lease, e events.LeaseClaimed) {
 	}
 	a.lastSeen(l, e)
 	switch {
-	case over.Ended != 0 && s.Status == aggregates.LeaseFenced:
+	case (over.Ended != 0 || over.Revoked != 0) && s.Status == aggregates.LeaseFenced:
 		a.violation(e.Lease, RuleClaim, "epoch %d took a fenced lease over before it had lapsed", e.Epoch)
 	case over.Ended != 0:
 		a.restsOnEnd(e, s.Owner, over.Ended)
+	case over.Revoked != 0:
+		a.restsOnRevocation(l, e)
 	case over.Local && (s.Local == "" || s.Local != e.Local):
 		a.violation(e.Lease, RuleClaim, "epoch %d was taken over as local in data directory %q, but the tenure names %q", e.Epoch, e.Local, s.Local)
 	case over.Local && e.Owner == s.Owner:
@@ -149,14 +156,18 @@ func (a *Auditor) entitled(l *lease, e events.LeaseClaimed) {
 // renewals may be there, because the log can be pruned while it is read.
 func (a *Auditor) lastSeen(l *lease, e events.LeaseClaimed) {
 	named, last := e.Over.LastSeq, l.state.Last
-	pruned := named > last && named <= a.missing
 	switch {
 	case named == last:
-	case pruned:
+	case l.mayBeLast(named, a.missing):
 		a.note(e.Lease, NoteEvidence, "epoch %d rests on the renewal at sequence %d, which is pruned", e.Epoch, named)
 	default:
 		a.violation(e.Lease, RuleClaim, "epoch %d has evidence about sequence %d, but the lease's last event is at %d", e.Epoch, named, last)
 	}
+}
+
+// mayBeLast reports whether seq is the family's last event, or can be that of a later renewal which was pruned.
+func (l *lease) mayBeLast(seq, missing uint64) bool {
+	return seq == l.state.Last || (seq > l.state.Last && seq <= missing)
 }
 
 // extended judges what proves that a tenure goes on: a renewal, or what a node

@@ -50,9 +50,6 @@ func (o *Operator) Apply(ctx context.Context, by operation.Act, document string,
 	case dry:
 		ctx = commands.DryRun(ctx)
 	}
-	if problems := after.LongLeases(o.Store.LeaseTTL()); problems != nil {
-		return graph.Applied{Problems: problems}, nil
-	}
 	if !found {
 		if next.Level, err = o.fleet().First(ctx); err != nil {
 			return graph.Applied{}, err

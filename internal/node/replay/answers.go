@@ -252,7 +252,6 @@ func (none) Unproven() map[string]time.Duration            { return nil }
 func (none) Failing() map[events.Incarnation]bool          { return nil }
 func (none) Refusals() map[string][]placement.Refuser      { return nil }
 func (none) Silent() map[events.Incarnation]events.Silence { return nil }
-func (none) Unseen() map[events.Incarnation]time.Duration  { return nil }
 func (none) NotReady() []string                            { return nil }
 
 func (none) Send(context.Context, events.Mail) (uint64, error) { return 0, errActs }

@@ -29,6 +29,8 @@ type Config struct {
 	DeadOwners *[]events.Incarnation
 	// Witness is the digest of the node's witness. Such a node reads the feature level as it starts.
 	Witness string
+	// Quick, if set, gives the node a pulse, and is as in seat.Deps. Such a node reads the feature level as it starts.
+	Quick func(handle string) bool
 	// CrashLoop is as in seat.Config.
 	CrashLoop bool
 	// Parts of each seat; made once the node itself is put together.
@@ -99,7 +101,7 @@ func (f *Fleet) Start(cfg Config) *Node {
 		n.Store = cfg.Store(n.Conn)
 	}
 	n.Shell = commands.New(NewLog(n.Store), f.Subjects, n.Self)
-	if cfg.Witness != "" {
+	if cfg.Witness != "" || cfg.Quick != nil {
 		if _, _, err := n.Shell.Company(f.tb.Context()); err != nil {
 			f.tb.Fatalf("read the feature level: %v", err)
 		}
@@ -158,6 +160,10 @@ func (f *Fleet) host(n *Node, cfg Config) *seat.Host {
 		},
 		Handoffs: n.Shell, Gates: openGates{},
 		Renewed: func([]string) {}, Now: n.Clock.Now, Log: n.Log.Logger(), Observe: cfg.Observe, Watchdog: cfg.Watchdog,
+	}
+	if cfg.Quick != nil {
+		d.Pulses, d.Quick = broker.Pulses{Store: n.Store, Clock: n.logClock}, cfg.Quick
+		d.Pulsed = func() {}
 	}
 	if cfg.Behind != nil {
 		d.Fleet.(*seat.Sighting).Behind = cfg.Behind
