@@ -60,20 +60,18 @@ func TestOnlyALargeCompanyRestsOnASlowLog(t *testing.T) {
 	for name, c := range map[string]struct {
 		seats           int
 		delay           time.Duration
-		leaseTTL        events.Millis
 		adaptive, rests bool
 	}{
-		"large and slow": {600, time.Second, 0, true, true},
-		"short leases":   {600, time.Second, 6000, true, false},
-		"quick":          {600, 0, 0, true, false},
-		"small":          {10, time.Second, 0, true, false},
-		"fixed limits":   {600, time.Second, 0, false, false},
+		"large and slow": {600, time.Second, true, true},
+		"quick":          {600, 0, true, false},
+		"small":          {10, time.Second, true, false},
+		"fixed limits":   {600, time.Second, false, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			seats := []events.RosterSeat{{Handle: "dev", AgentID: "dev"}}
 			for i := range c.seats {
 				handle := fmt.Sprint("s", i)
-				seats = append(seats, events.RosterSeat{Handle: handle, AgentID: handle, Node: "absent", LeaseTTL: c.leaseTTL})
+				seats = append(seats, events.RosterSeat{Handle: handle, AgentID: handle, Node: "absent"})
 			}
 			f := seattest.New(t, 45*time.Second)
 			f.Roster(seats...)

@@ -37,7 +37,7 @@ type PulseLog interface {
 type pulse struct {
 	tenure commands.Tenure // zero while the node has none
 	pace
-	wanted bool // the company has quick seats
+	needed bool // the company has quick seats
 	lost   bool // peers may count this node out until it claims the next pulse
 }
 
@@ -90,13 +90,13 @@ func (w *sweeper) ensurePulse(ctx context.Context, seats []placement.Seat) bool 
 	if w.deps.Pulses == nil || w.deps.Leases.Level() < level.Seven {
 		return true
 	}
-	wanted := slices.ContainsFunc(seats, func(s placement.Seat) bool { return w.deps.Quick(s.Handle) })
+	needed := slices.ContainsFunc(seats, func(s placement.Seat) bool { return w.deps.Quick(s.Handle) })
 
 	c, sent := w.cfg.claim(w.EndOf), w.deps.Now()
 	w.mu.Lock()
-	w.pulse.wanted = wanted
-	due := w.pulse.tenure.Epoch == 0 && (wanted || w.pulse.lost)
-	c.TTL = w.pulse.next(sent, w.cfg.Heartbeat())
+	w.pulse.needed = needed
+	due := w.pulse.tenure.Epoch == 0 && (needed || w.pulse.lost)
+	c.TTL = w.pulse.wanted(w.cfg.Heartbeat())
 	w.mu.Unlock()
 	if !due {
 		return true
@@ -150,7 +150,7 @@ func (h *Host) keepPulse(ctx context.Context) {
 func (h *Host) needsPulse() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.pulse.wanted || len(h.quickTenures()) > 0
+	return h.pulse.needed || len(h.quickTenures()) > 0
 }
 
 // renewPulse returns when the next renewal is due, or why the pulse is lost. The log may stay silent for the fleet's TTL.

@@ -20,7 +20,7 @@ const (
 	maxSettle = 10 * time.Second
 )
 
-// pace is the arithmetic of a node's pulse, without a clock. The zero value is stale.
+// pace is the arithmetic of a node's pulse, without a clock.
 type pace struct {
 	proved   clock.Instant // before the newest stored write was sent
 	ttl      time.Duration // as that write states it
@@ -36,18 +36,23 @@ func (p pace) left(now clock.Instant) time.Duration {
 	return p.ttl - clock.HolderElapsed(p.proved, now)
 }
 
-// next returns the TTL for a write that is sent now. It is never below what is left: that write may be stored without an answer,
-// and peers would go by it while this node still goes by the one before.
-func (p pace) next(now clock.Instant, most time.Duration) time.Duration {
+// wanted returns the TTL that the recent round trips ask for.
+func (p pace) wanted(most time.Duration) time.Duration {
 	slices.Sort(p.trips[:])
 	slow := min(tripsPerPulse*p.trips[recentTrips-1-accidents], most)
 
-	return max(events.PulseTTL, slow, p.left(now)).Truncate(time.Millisecond)
+	return max(events.PulseTTL, slow).Truncate(time.Millisecond)
+}
+
+// next returns the TTL for a renewal that is sent now. It is never below what is left: that renewal may be stored without an
+// answer, and peers would go by it while this node still goes by the one before.
+func (p pace) next(now clock.Instant, most time.Duration) time.Duration {
+	return max(p.wanted(most), p.left(now).Truncate(time.Millisecond))
 }
 
 // claimed takes in a new pulse. The round trips of the last one still count.
 func (p *pace) claimed(sent, now clock.Instant, ttl time.Duration) {
-	p.proved, p.answered, p.ttl = sent, sent, 0
+	*p = pace{proved: sent, answered: sent, resumed: now, settle: ttl / 3, trips: p.trips}
 	p.stored(sent, now, ttl)
 }
 

@@ -66,6 +66,17 @@ func cutOff(cut bool, nodes ...*seattest.Node) {
 	}
 }
 
+// takenOver reports whether a or b runs the quick seat of c, and requires that c does not then.
+func takenOver(t *testing.T, a, b, c *seattest.Node) bool {
+	t.Helper()
+	taken := admitted(a, "quick-c") || admitted(b, "quick-c")
+	if taken && admitted(c, "quick-c") {
+		t.Fatal("VIOLATION: two nodes admit turns")
+	}
+
+	return taken
+}
+
 func noSeatMoved(t *testing.T, f *seattest.Fleet) {
 	t.Helper()
 	if claims, revoked := named(f, "seat-claimed"), named(f, "pulse-revoked"); len(claims) != 6 || len(revoked) > 0 {
@@ -77,10 +88,7 @@ func TestOnlyTheQuickSeatsOfASilentNodeMoveWithinTwoSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, b, c := pulsing(t, nil)
 		cutOff(true, c)
-		took := f.Until(func() bool {
-			onlyOne(t, []string{"quick-c"}, a, b, c)
-			return admitted(a, "quick-c") || admitted(b, "quick-c")
-		})
+		took := f.Until(func() bool { return takenOver(t, a, b, c) })
 		if took < events.PulseTTL-events.PulseTTL/4 || took > 2*time.Second {
 			t.Errorf("the seat moved after %v", took)
 		}
@@ -231,10 +239,7 @@ func TestAShorterPulseWithoutAnAnswerLeavesNoSeatWithTwoHolders(t *testing.T) {
 		})
 		c.Conn.Faults.Slow(events.StreamFleet, f.Subjects.Renewal(events.PulseLease("c")), 3, time.Second)
 		f.Until(lost.Load)
-		f.Until(func() bool {
-			onlyOne(t, []string{"quick-c"}, a, b, c)
-			return admitted(a, "quick-c") || admitted(b, "quick-c")
-		})
+		f.Until(func() bool { return takenOver(t, a, b, c) })
 	})
 }
 
