@@ -307,23 +307,3 @@ func TestReportsRestOnTheTenure(t *testing.T) {
 		}
 	})
 }
-
-// TestShortTTLIsOnEveryEventOfItsTenure proves that a taker can judge a short lease by its newest event alone.
-func TestShortTTLIsOnEveryEventOfItsTenure(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p, dev := boot(t, seattest.New(t, ttl), "a"), events.SeatLease("dev")
-		check := func(after string, err error) {
-			t.Helper()
-			if got := p.standing("dev").TTL; err != nil || got != time.Second {
-				t.Fatalf("after the %s the TTL is %v: %v", after, got, err)
-			}
-		}
-		ask := p.ask()
-		ask.ShortTTL = time.Second
-		held, err := p.Claim(t.Context(), dev, ask, p.clock.UnseenFor)
-		check("claim", err)
-		check("renewal", p.Renew(t.Context(), []commands.Tenure{held})[0].Err)
-		_, err = p.Fence(t.Context(), dev, held.Epoch, "stuck", "ops")
-		check("fence", err)
-	})
-}

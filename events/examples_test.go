@@ -140,6 +140,7 @@ func makeExamples() map[string]example {
 	addBlocks(all)
 	addRemovals(all)
 	addEndings(all)
+	addPulses(all)
 	addBackups(all)
 	addRetirements(all)
 	for _, l := range []events.Lease{events.SeatLease("dev-2"), events.NodeLease("node-1"), {Kind: events.KindWorker, ID: "retention"}} {
@@ -150,7 +151,7 @@ func makeExamples() map[string]example {
 			claim.Node = &events.NodeFacts{Roles: []string{"seats", "data"}, Labels: map[string]string{"zone": "a"}}
 		case events.KindWorker:
 			claim.Over.Unseen, claim.Over.Local = 0, true
-		case events.KindSeat:
+		case events.KindSeat, events.KindPulse:
 		}
 		add(all, example{claim, events.LeaseClaimed{Lease: l, Epoch: 1, Owner: alpha, TTL: 3000}})
 		add(all, example{events.LeaseRenewed{Lease: l, Epoch: 7, Owner: alpha, Local: "d-1"}, events.LeaseRenewed{Lease: l, Epoch: 1, Owner: alpha}})

@@ -205,8 +205,8 @@ func TestRosterFollowsItsSeats(t *testing.T) {
 	}
 }
 
-// TestFieldsOfShortLeases pins the wire names that the fixtures lack, since those are never rewritten.
-func TestFieldsOfShortLeases(t *testing.T) {
+// TestFieldsThatNoFixtureHas pins the wire names that the fixtures lack, since those are never rewritten.
+func TestFieldsThatNoFixtureHas(t *testing.T) {
 	dev := events.SeatLease("dev")
 	call := events.OutsideCall{Run: "r-1", Number: 1, Tool: "shop__order", Same: "77", Wait: 45_000}
 	for _, c := range []struct {
@@ -215,6 +215,9 @@ func TestFieldsOfShortLeases(t *testing.T) {
 	}{
 		{events.LeaseRenewed{Lease: dev, Epoch: 1, Owner: alpha, TTL: 6000}, `"ttl_ms":6000`},
 		{events.LeaseFenced{Lease: dev, Epoch: 1, Owner: alpha, Reason: "r", By: "b", TTL: 6000}, `"ttl_ms":6000`},
+		{events.LeaseClaimed{Lease: dev, Epoch: 1, Owner: alpha, TTL: 45_000, Pulse: 3}, `"pulse":3`},
+		{events.LeaseRenewed{Lease: dev, Epoch: 1, Owner: alpha, Pulse: 3}, `"pulse":3`},
+		{events.LeaseClaimed{Lease: dev, Epoch: 2, Owner: beta, TTL: 45_000, Over: &events.Over{Epoch: 1, Owner: alpha, LastSeq: 7, Revoked: 9}}, `"revoked":9`},
 		{events.CallBegun{RowBody: rowFull("r-1/1"), OutsideCall: call}, `"wait_ms":45000`},
 	} {
 		w := must(events.Encode(fleet, fullMeta, c.event))

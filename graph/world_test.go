@@ -319,7 +319,6 @@ func (w *world) Held() []string                                { return w.held }
 func (w *world) Failing() map[events.Incarnation]bool          { return w.failing }
 func (w *world) Refusals() map[string][]placement.Refuser      { return w.refusals }
 func (w *world) Silent() map[events.Incarnation]events.Silence { return w.quiet }
-func (w *world) Unseen() map[events.Incarnation]time.Duration  { return nil }
 func (w *world) Unproven() map[string]time.Duration            { return w.unproven }
 func (w *world) NotReady() []string                            { return w.notReady }
 

@@ -216,14 +216,6 @@ func TestCompanyView(t *testing.T) {
 	}
 }
 
-func TestRevisionChangesOnlyALeaseTTL(t *testing.T) {
-	second := company(2, "dev")
-	second.Seats[0].LeaseTTL = 6000
-	if s, _, _ := given(t, fleet(company(1, "dev"), second)...).Seat("dev"); s.Placement().LeaseTTL.Seconds() != 6 {
-		t.Errorf("got %+v", s)
-	}
-}
-
 // Mailboxes are listed as registered; mail without a registration is not there.
 func TestMailboxes(t *testing.T) {
 	v := given(t, fleet(events.MailboxRegistered{Handle: "dev", AgentID: "x"}, events.MailboxRegistered{Handle: "pm", AgentID: "y"})...)

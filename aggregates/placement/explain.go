@@ -90,7 +90,6 @@ func (x Explanation) unplaceable(f *fleet, g *group) Explanation {
 		case n.Withdrawn:
 			why = append(why, id+" has withdrawn its seats")
 			rules = append(rules, "P8")
-			rules = append(rules, "P1")
 		case !n.counted():
 			why = append(why, id+" is draining or cordoned")
 			rules = append(rules, "P13")

@@ -111,8 +111,15 @@ func fleetOf(t *testing.T) *seattest.Fleet {
 // sit boots a process, claims dev for it and reads its inbox.
 func sit(t *testing.T, f *seattest.Fleet, a *agent, changes ...func(*turn.Worker)) *desk {
 	t.Helper()
+	return sitUnder(t, 0, f, a, changes...)
+}
+
+// sitUnder is sit with a tenure that names that pulse.
+func sitUnder(t *testing.T, pulse uint64, f *seattest.Fleet, a *agent, changes ...func(*turn.Worker)) *desk {
+	t.Helper()
 	d := &desk{f: f, conn: f.Conn.Peer()}
 	d.station = stationOf(t, d.conn, f.Boot("n"), "dev", a, changes...)
+	d.pulse = pulse
 	d.hold()
 	d.attach()
 	t.Cleanup(func() {

@@ -61,7 +61,7 @@ func (s *stuckCall) want(t *testing.T, told ...string) {
 }
 
 func (s *stuckCall) Agent(string) (turn.Agent, error) {
-	return turn.Agent{Runner: s, LeaseTTL: shortTTL}, nil
+	return turn.Agent{Runner: s, LeaseTTL: roleTTL}, nil
 }
 
 func (s *stuckCall) Traits() runner.Traits { return runner.Traits{Resumes: s.resumes.Load()} }
@@ -215,7 +215,7 @@ func TestNoCallBeginsWhileAMoveWaitsForAnother(t *testing.T) {
 		d.attach()
 		d.admit(nil)
 		synctest.Wait()
-		ctx, cancel := context.WithTimeout(t.Context(), 2*shortTTL)
+		ctx, cancel := context.WithTimeout(t.Context(), 2*roleTTL)
 		defer cancel()
 		_ = d.inboxes.Quiesce(ctx, "dev", "move") // the first call hangs
 		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
@@ -263,8 +263,8 @@ func TestMoveLetsATurnThatHasAskedEndByItself(t *testing.T) {
 		})
 		sayIn(t, f, "ines", "order")
 		synctest.Wait()
-		time.AfterFunc(2*shortTTL, func() { close(sent) })
-		ctx, cancel := context.WithTimeout(t.Context(), 3*shortTTL)
+		time.AfterFunc(2*roleTTL, func() { close(sent) })
+		ctx, cancel := context.WithTimeout(t.Context(), 3*roleTTL)
 		defer cancel()
 		if err := d.inboxes.Quiesce(ctx, "dev", "move"); err == nil { // this agent does not end by itself
 			t.Errorf("the move ended the turn:\n%s", d.log)

@@ -162,7 +162,7 @@ func TestMoveWaitsForAReadOnlyIfItCounts(t *testing.T) {
 			defer close(answered)
 			sayIn(t, f, "ines", "order")
 			synctest.Wait()
-			ctx, cancel := context.WithTimeout(t.Context(), 3*shortTTL)
+			ctx, cancel := context.WithTimeout(t.Context(), 3*roleTTL)
 			defer cancel()
 			if err := d.inboxes.Quiesce(ctx, "dev", "move"); (err != nil) != (totals != nil) {
 				t.Errorf("with %d totals: %v", len(totals), err)

@@ -18,6 +18,8 @@ import (
 // station is one process that has a seat and reads its inbox, with the real log,
 // cursors, ledger and mail behind it; admission is the test's.
 type station struct {
+	pulse uint64 // that its claims name
+
 	t        *testing.T
 	handle   string
 	log      *seattest.Records
@@ -89,7 +91,7 @@ func (s *station) reads(mail turn.Mail) {
 func (s *station) hold() {
 	s.t.Helper()
 	old := func(uint64) (time.Duration, bool) { return time.Hour, true }
-	held, err := s.shell.Claim(s.t.Context(), events.SeatLease(s.handle), commands.Claim{TTL: deskTTL, Protocol: 4}, old)
+	held, err := s.shell.Claim(s.t.Context(), events.SeatLease(s.handle), commands.Claim{TTL: deskTTL, Protocol: 4, Pulse: s.pulse}, old)
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -43,7 +43,7 @@ func TestManyRehearsalsAtOnceStopAtFourFifthsOfACap(t *testing.T) {
 	}
 }
 
-// A seat with a short lease can have its next holder before the stream of charges has a leader again.
+// A quick seat can have its next holder before the stream of charges has a leader again.
 func TestARehearsalWaitsForAnElectionButNoLonger(t *testing.T) {
 	for away, wantErr := range map[time.Duration]bool{9 * time.Second: false, time.Minute: true} {
 		synctest.Test(t, func(t *testing.T) {

@@ -49,18 +49,6 @@ func TestTimingWarnings(t *testing.T) {
 	}
 }
 
-func TestShortLeaseIsWarnedOf(t *testing.T) {
-	for keys, want := range map[string]string{
-		`runner: {exec: [agent]}, lease_ttl: 6s`:          "only the runner model resumes",
-		`runner: {exec: [agent]}, lease_ttl: 45s`:         "",
-		`runner: {exec: [agent]}`:                         "",
-		`runner: {model: {prompt: Sell.}}, lease_ttl: 6s`: "",
-		`runner: {echo: {}}, lease_ttl: 6s`:               "",
-	} {
-		expectWarning(t, []byte("company: {name: Acme}\nroles: [{handle: a, "+keys+"}]"), want)
-	}
-}
-
 func TestDottedAmounts(t *testing.T) {
 	doc := func(settings, role string) []byte {
 		return fmt.Appendf(nil, "company: {name: Acme, %s}\nroles: [{handle: a, runner: {echo: {}}, %s}]", settings, role)

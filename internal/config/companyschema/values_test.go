@@ -42,7 +42,7 @@ var samples = []string{
 	  long: {above: 1, input: 1, cached: 1, cache_write: 1, output: 1}}}}}]`,
 	`roles: [{handle: a, runner: {model: {prompt: p, fallback: [{provider: openai, name: n, options: {}, price: {input: 1, cached: 1, cache_write: 1, output: 1,
 	  long: {above: 1, input: 1, cached: 1, cache_write: 1, output: 1}}}]}}}]`,
-	`roles: [{handle: a, runner: {exec: [a]}, learning: {by: runner}, memory: {scope: seat}, seat_tools: [recall], when_broken: again, lease_ttl: 1m}]`,
+	`roles: [{handle: a, runner: {exec: [a]}, learning: {by: runner}, memory: {scope: seat}, seat_tools: [recall], when_broken: again, failover: patient, lease_ttl: 1m}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, secrets: {a: b}, env: {A: b}, user: u, dir: /a, limits: {memory: 1GB, cpu: 1, processes: 9}, confine: bwrap, network: [a.com]}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, budget: {tokens: &w {day: 1, week: 1, month: 1}, usd: *w, turns: *w}, price: {input: 1, cached: 1, cache_write: 1, output: 1,
 	  long: {above: 1, input: 1, cached: 1, cache_write: 1, output: 1}}}]`,

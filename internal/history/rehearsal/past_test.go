@@ -214,7 +214,7 @@ func (e electingTurns) Subjects(ctx context.Context, filter string) (map[string]
 	return e.Stream.Subjects(ctx, filter)
 }
 
-// A seat with a short lease can have its next holder before the stream of records has a leader again.
+// A quick seat can have its next holder before the stream of records has a leader again.
 func TestARehearsalOutlastsAnElection(t *testing.T) {
 	onHolder(t, func(h *holder) {
 		h.ran(saying("m"))

@@ -15,12 +15,15 @@ type Tenure struct {
 	Claimed    time.Time
 	last       time.Time // when its lease was claimed or renewed
 	ttl        time.Duration
+	pulse      uint64 // that a quick tenure names, until it is fenced
 	released   bool
 	Superseded time.Time // when the next one was claimed; zero for the newest
 	lock       string    // the data directory's lock that its claim names
 	// Crashed reports that the node's next process, or another on a witness's word, took over without waiting for the TTL.
 	// The log cannot show that Owner was dead by then, so a test that kills nodes should check it.
 	Crashed bool
+	// Revoked reports that its pulse was revoked before the next one was claimed. Owner may still run, but must not act.
+	Revoked bool
 }
 
 // restartedBy reports whether the claim is that of a later process of the same node, with the same lock.
@@ -30,9 +33,9 @@ func (t *Tenure) restartedBy(e events.LeaseClaimed) bool {
 }
 
 // Tenures reads the tenures of seats from a history and names every place where two of
-// a seat overlap: a claim over one that was neither released nor unseen for its TTL (except after a crash), an
-// event of one after the next was claimed, an epoch that is not the next. ttl is the fleet's; a claim may name
-// a shorter one. It shares no code with the product's own audit.
+// a seat overlap: a claim over one that was neither released nor unseen for its TTL (except after a crash or
+// the revocation of its pulse), an event of one after the next was claimed, an epoch that is not the next, a pulse that is revoked
+// early or goes on afterwards. ttl is the fleet's; a claim may name a shorter one. It shares no code with the product's own audit.
 func Tenures(all []events.Recorded, ttl time.Duration) (tenures map[string][]*Tenure, overlaps []string) {
 	tenures = map[string][]*Tenure{}
 	wrong := func(format string, args ...any) { overlaps = append(overlaps, fmt.Sprintf(format, args...)) }
@@ -53,7 +56,12 @@ func Tenures(all []events.Recorded, ttl time.Duration) (tenures map[string][]*Te
 	}
 	witnesses := map[events.Incarnation]string{}
 	ended := map[events.Incarnation]bool{}
+	beats := pulses{}
 	for _, r := range all {
+		if err := beats.follow(r); err != nil {
+			wrong("FLEET %d: %v", r.Seq, err)
+		}
+
 		switch e := r.Event.(type) {
 		case events.NodeReported:
 			witnesses[e.Owner] = e.Node.Witness
@@ -75,13 +83,15 @@ func Tenures(all []events.Recorded, ttl time.Duration) (tenures map[string][]*Te
 			if len(known) > 0 {
 				before := known[len(known)-1]
 				before.Crashed = before.restartedBy(e) || (e.Over.Dead() && ended[before.Owner])
-				if unseen := r.At.Sub(before.last); !before.released && !before.Crashed && unseen < before.ttl {
+				before.Revoked = before.pulse != 0 && before.pulse <= beats[before.Owner.NodeID()].revoked
+				over := before.released || before.Crashed || before.Revoked
+				if unseen := r.At.Sub(before.last); !over && unseen < before.ttl {
 					wrong("FLEET %d: %s is claimed by %s over %s, unseen for %v", r.Seq, e.Lease, e.Owner, before.Owner, unseen)
 				}
 				before.Superseded = r.At
 			}
 			own := min(ttl, cmp.Or(e.TTL.Duration(), ttl))
-			tenures[e.Lease.ID] = append(known, &Tenure{epoch: e.Epoch, Owner: e.Owner, Claimed: r.At, last: r.At, ttl: own, lock: e.Local})
+			tenures[e.Lease.ID] = append(known, &Tenure{epoch: e.Epoch, Owner: e.Owner, Claimed: r.At, last: r.At, ttl: own, pulse: e.Pulse, lock: e.Local})
 		case events.LeaseRenewed:
 			if e.Lease.Kind == events.KindSeat {
 				touch(r, e.Lease.ID, e.Epoch, false)
@@ -90,9 +100,57 @@ func Tenures(all []events.Recorded, ttl time.Duration) (tenures map[string][]*Te
 			if e.Lease.Kind == events.KindSeat {
 				touch(r, e.Lease.ID, e.Epoch, true)
 			}
+		case events.LeaseFenced:
+			if known := tenures[e.Lease.ID]; e.Lease.Kind == events.KindSeat && len(known) > 0 {
+				known[len(known)-1].pulse = 0
+			}
 		case events.SeatEstablished:
 			touch(r, e.Handle, e.Epoch, false)
 		}
 	}
 	return tenures, overlaps
+}
+
+// pulses has the pulse of each node, by its id.
+type pulses map[string]pulse
+
+type pulse struct {
+	last    events.Recorded // its newest claim or renewal
+	ttl     time.Duration   // as that states it
+	revoked uint64          // the newest epoch that was
+}
+
+// follow notes an event, and returns what is wrong with it if it is of a pulse.
+func (all pulses) follow(r events.Recorded) error {
+	switch e := r.Event.(type) {
+	case events.LeaseClaimed:
+		return all.beat(r, e.Lease, e.Epoch, e.TTL)
+	case events.LeaseRenewed:
+		return all.beat(r, e.Lease, e.Epoch, e.TTL)
+	case events.PulseRevoked:
+		p := all[e.Lease.ID]
+		p.revoked = e.Epoch
+		all[e.Lease.ID] = p
+		if e.LastSeq > p.last.Seq { // that renewal is pruned, and may have stated less
+			p.ttl = events.PulseTTL
+		}
+		if unseen := r.At.Sub(p.last.At); unseen < p.ttl {
+			return fmt.Errorf("%s is revoked, unseen for %v", e.Lease, unseen)
+		}
+	}
+
+	return nil
+}
+
+func (all pulses) beat(r events.Recorded, l events.Lease, epoch uint64, ttl events.Millis) error {
+	if l.Kind != events.KindPulse {
+		return nil
+	}
+	revoked := all[l.ID].revoked
+	all[l.ID] = pulse{last: r, ttl: ttl.Duration(), revoked: revoked}
+	if epoch <= revoked {
+		return fmt.Errorf("%s at epoch %d after it was revoked", events.Name(r.Event), epoch)
+	}
+
+	return nil
 }

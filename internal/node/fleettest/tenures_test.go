@@ -71,3 +71,37 @@ func TestTenuresAfterCrash(t *testing.T) {
 		}
 	}
 }
+
+// TestTenuresUnderAPulse: only the revocation of its own pulse, after that has lapsed, lets a quick tenure be taken early.
+func TestTenuresUnderAPulse(t *testing.T) {
+	dev, pulse := events.SeatLease("dev"), events.PulseLease("a")
+	held := func(pulse uint64) events.Event {
+		return events.LeaseClaimed{Lease: dev, Epoch: 1, Owner: "a:1", Pulse: pulse}
+	}
+	renewed := func(ttl events.Millis) events.Event { return events.LeaseRenewed{Lease: pulse, Epoch: 1, TTL: ttl} }
+	revoked := func(lastSeq uint64) events.Event {
+		return events.PulseRevoked{Lease: pulse, Epoch: 1, LastSeq: lastSeq}
+	}
+	taken := events.LeaseClaimed{Lease: dev, Epoch: 2, Owner: "b:1"}
+	for name, c := range map[string]struct {
+		history []events.Event // at positions 10, 20 and so on, two seconds apart
+		want    int
+	}{
+		"revoked":            {[]events.Event{held(1), renewed(1500), revoked(20), taken}, 0},
+		"not revoked":        {[]events.Event{held(1), renewed(1500), taken}, 1},
+		"patient":            {[]events.Event{held(0), renewed(1500), revoked(20), taken}, 1},
+		"a later pulse":      {[]events.Event{held(2), renewed(1500), revoked(20), taken}, 1},
+		"fenced":             {[]events.Event{held(1), renewed(1500), revoked(20), events.LeaseFenced{Lease: dev, Epoch: 1}, taken}, 1},
+		"revoked early":      {[]events.Event{held(1), renewed(3000), revoked(20), taken}, 1},
+		"its renewal pruned": {[]events.Event{held(1), renewed(3000), revoked(21), taken}, 0},
+		"renewed afterwards": {[]events.Event{held(1), renewed(1500), revoked(20), renewed(1500)}, 1},
+	} {
+		var all []events.Recorded
+		for i, e := range c.history {
+			all = append(all, events.Recorded{Seq: uint64(10 * (i + 1)), At: time.Unix(int64(2*i), 0), Event: e})
+		}
+		if _, got := fleettest.Tenures(all, time.Minute); len(got) != c.want {
+			t.Errorf("%s: found %q, want %d", name, got, c.want)
+		}
+	}
+}

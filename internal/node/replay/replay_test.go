@@ -190,8 +190,8 @@ func TestDamagedExportsAreRefused(t *testing.T) {
 	}
 }
 
-// TestShortLeaseInAReplay proves that a seat's lease_ttl counts for that seat, and is not taken for the fleet's TTL.
-func TestShortLeaseInAReplay(t *testing.T) {
+// TestAClaimsOwnTTLInAReplay proves that the TTL in a claim of release 0.6.0 counts for that seat, and is not taken for the fleet's TTL.
+func TestAClaimsOwnTTLInAReplay(t *testing.T) {
 	const query = `{ fleet { leaseTtl } reviewer: seat(handle: "reviewer") { expiresAt } writer: seat(handle: "writer") { expiresAt } }`
 	type answer struct {
 		Fleet            struct{ LeaseTTL string }

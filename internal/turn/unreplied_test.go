@@ -26,8 +26,7 @@ func TestAStoppedTurnThatTheLedgerMissedDoesNotRunAgain(t *testing.T) {
 			<-ctx.Done()
 			return runner.Reply{}, context.Cause(ctx)
 		})
-		short := func(w *turn.Worker) { w.Agents = leased{a, shortTTL} }
-		d := sit(t, f, a, short)
+		d := sitUnder(t, 1, f, a)
 		sayIn(t, f, "ines", "order")
 		synctest.Wait()
 		d.conn.Faults.Refuse(events.StreamWork, ">", 1000, events.ErrUnavailable)
@@ -39,7 +38,7 @@ func TestAStoppedTurnThatTheLedgerMissedDoesNotRunAgain(t *testing.T) {
 		if _, recorded := completed(t, f, "order"); recorded {
 			t.Fatal("the ledger has the stop, so this tests nothing")
 		}
-		sit(t, f, a, short)
+		sitUnder(t, 1, f, a)
 		f.Advance(time.Minute)
 		synctest.Wait()
 		if len(a.ids()) != 1 || len(parked(f)) > 0 {
@@ -78,7 +77,7 @@ func TestACallThatAMoveKeptFromBeginningIsNoStep(t *testing.T) {
 		d := sit(t, f, &agent{}, keepingSteps(t, f), func(w *turn.Worker) { w.Agents, w.Memory, w.Tools = s, s, s.tools })
 		sayIn(t, f, "ines", "order")
 		synctest.Wait()
-		ctx, cancel := context.WithTimeout(t.Context(), 2*shortTTL)
+		ctx, cancel := context.WithTimeout(t.Context(), 2*roleTTL)
 		defer cancel()
 		_ = d.inboxes.Quiesce(ctx, "dev", "move") // the first call hangs
 		ctx, cancel = context.WithTimeout(t.Context(), time.Second)

@@ -12,25 +12,15 @@ import (
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
-// leased gives an agent a lease_ttl.
-type leased struct {
-	*agent
-	ttl time.Duration
-}
-
-func (l leased) Agent(string) (turn.Agent, error) {
-	return turn.Agent{Runner: l.agent, LeaseTTL: l.ttl}, nil
-}
-
 func TestAReplyThatTheLedgerMissedRunsAgainOnlyIfThatIsSafe(t *testing.T) {
 	for name, c := range map[string]struct {
-		tool string
-		ttl  time.Duration
-		runs int
+		tool  string
+		pulse uint64
+		runs  int
 	}{
-		"it only read":      {"stock", shortTTL, 2},
-		"it has acted":      {"order", shortTTL, 1},
-		"with a long lease": {"stock", 0, 1},
+		"it only read":  {"stock", 1, 2},
+		"it has acted":  {"order", 1, 1},
+		"it is patient": {"stock", 0, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -40,13 +30,13 @@ func TestAReplyThatTheLedgerMissedRunsAgainOnlyIfThatIsSafe(t *testing.T) {
 					_, err := calls.Call(ctx, "1", c.tool, json.RawMessage(`{}`))
 					return runner.Reply{JSON: json.RawMessage(`{}`)}, err
 				})
-				d := sit(t, f, a, func(w *turn.Worker) { w.Agents, w.Memory, w.Tools = leased{a, c.ttl}, memory, memory.tools })
+				d := sitUnder(t, c.pulse, f, a, func(w *turn.Worker) { w.Memory, w.Tools = memory, memory.tools })
 				d.conn.Faults.Refuse(events.StreamWork, ">", 1000, events.ErrUnavailable)
 				send(t, f, "e1")
 				f.Advance(time.Second)
 				synctest.Wait()
 				d.detach(false)
-				sit(t, f, a, func(w *turn.Worker) { w.Agents, w.Memory, w.Tools = leased{a, c.ttl}, memory, memory.tools })
+				sitUnder(t, c.pulse, f, a, func(w *turn.Worker) { w.Memory, w.Tools = memory, memory.tools })
 				f.Advance(10 * time.Minute)
 				synctest.Wait()
 				if len(runs) != c.runs || len(parked(f)) > 0 {

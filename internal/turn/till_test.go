@@ -27,7 +27,7 @@ import (
 )
 
 const (
-	shortTTL = 6 * time.Second
+	roleTTL = 6 * time.Second
 	// payTimeout is longer than the ages that the log clock tells apart.
 	payTimeout = 100 * time.Second
 )
@@ -100,7 +100,7 @@ const withKey = ", lease_ttl: 6s"
 func atEachTill(t *testing.T, test func(*testing.T, *till)) {
 	t.Helper()
 	t.Parallel()
-	for name, keys := range map[string]string{"short lease": withKey, "usual lease": ""} {
+	for name, keys := range map[string]string{"with lease_ttl": withKey, "without": ""} {
 		t.Run(name, func(t *testing.T) { atTill(t, keys, test) })
 	}
 }
@@ -297,7 +297,7 @@ func TestMoveWaitsOneLeaseForAModel(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.want("step 4711", 1, "returned")
-		if took := time.Since(began); took < shortTTL || took > shortTTL+2*time.Second || len(b.Held()) != 1 {
+		if took := time.Since(began); took < roleTTL || took > roleTTL+2*time.Second || len(b.Held()) != 1 {
 			t.Errorf("the move took %v", took)
 		}
 		if s.first.Log.Count("turn_made_way") != 1 {
@@ -312,7 +312,7 @@ func (s *till) leave(calls string) {
 	s.boot("b")
 	s.Advance(time.Second)
 	go s.first.Stop()
-	s.Advance(3 * shortTTL)
+	s.Advance(3 * roleTTL)
 	if len(s.first.Held()) != 1 || s.made() != calls || s.first.Log.Count("turn_made_way") > 0 {
 		s.t.Fatalf("holds %q, with the calls %q:\n%s", s.first.Held(), s.made(), s.first.Log)
 	}
