@@ -22,6 +22,7 @@ const (
 	// samplesPerTTL is how finely time is kept: samples closer together than
 	// TTL/samplesPerTTL are merged, towards the later one.
 	samplesPerTTL = 512
+	maxGrain      = 100 * time.Millisecond // a pulse is short whatever the TTL is
 	// asksAtOnce bounds the questions that wait for an answer. One that met a stream
 	// without a leader is answered by nobody: the next must not wait for that.
 	asksAtOnce = 4
@@ -214,7 +215,7 @@ type sample struct {
 }
 
 func newSamples(ttl time.Duration) samples {
-	return samples{grain: ttl / samplesPerTTL, horizon: keptTTLs * events.LapsesAfter(ttl)}
+	return samples{grain: min(ttl/samplesPerTTL, maxGrain), horizon: keptTTLs * events.LapsesAfter(ttl)}
 }
 
 func (s *samples) observe(pos uint64, at clock.Instant) {

@@ -42,8 +42,8 @@ func (p Pulses) Prune(ctx context.Context, pulse events.Lease, below uint64) err
 	return p.Store.Stream(events.StreamFleet).Purge(ctx, p.Store.Subjects().Renewal(pulse), below)
 }
 
-// Expect says that the log should answer within that time. Unless answered is called by then, the server is pinged, and from now on
-// each ping gets only as long. So a node without a server of its own leaves a frozen one before its pulse lapses.
+// Expect says that the log should answer within that time. Unless answered is called by then, the server is pinged, and each
+// ping gets only as long. So a node without a server of its own leaves a frozen one before its pulse lapses.
 func (p Pulses) Expect(within time.Duration) (answered func()) {
 	j, remote := p.Store.(*JetStream)
 	if !remote {
@@ -52,5 +52,8 @@ func (p Pulses) Expect(within time.Duration) (answered func()) {
 	j.conn.pingFor.Store(int64(min(within, quickPingFor)))
 	late := time.AfterFunc(within, j.conn.suspect)
 
-	return func() { late.Stop() }
+	return func() {
+		late.Stop()
+		j.conn.pingFor.Store(0)
+	}
 }

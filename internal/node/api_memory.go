@@ -42,6 +42,9 @@ const maxLooked = 100
 // holds returns an error unless this node holds that tenure now, by its own clocks: it may have been
 // stopped for longer than the lease lasts.
 func (n *Node) holds(handle string, epoch uint64) error {
+	if left, quick := n.host.Fresh(handle); quick && left <= 0 { // the fence would wait, and a reader should not
+		return &seat.NotHeldError{Handle: handle, Epoch: epoch}
+	}
 	err := n.host.Fence(handle, epoch)
 	if errors.As(err, new(*seat.StoppedError)) { // of the turn alone
 		return nil

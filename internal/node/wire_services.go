@@ -1,10 +1,10 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
@@ -59,10 +59,19 @@ func serviceEndpoint(ctx context.Context, role company.Role, secrets secretReade
 	return service.Endpoint{URL: spec.URL, Headers: headers, Hide: subprocess.Hide{hide}.Replace, KeepAlive: spec.KeepAlive}, nil
 }
 
+// quickServiceTTL is how long the service of a quick seat goes on without a sign of its node. Nothing can pause a service, so
+// the pulse's own TTL would cancel its turns at each stall.
+const quickServiceTTL = 5 * time.Second
+
 func (r runners) serviceRunner(role company.Role) runner.Runner {
 	spec, _ := role.Runner.Settings().(kinds.ServiceSpec)
+	ttl := r.n.Store.LeaseTTL()
+	if role.Quick {
+		ttl = min(ttl, quickServiceTTL)
+	}
+
 	return program.Service{
-		Pool: r.services, Timeout: spec.Timeout, LeaseTTL: cmp.Or(role.LeaseTTL, r.n.Store.LeaseTTL()),
+		Pool: r.services, Timeout: spec.Timeout, LeaseTTL: ttl,
 		Scoped: role.MemoryScope != events.ScopeSeat,
 	}
 }

@@ -123,7 +123,7 @@ type Role struct {
 	Concurrency int
 	// Quick says that the seat's tenures in a fleet rest on their node's pulse.
 	Quick bool
-	// LeaseTTL bounds how long a move waits for a model's turn, and a service for a sign of its node; 0 if it is not set.
+	// LeaseTTL bounds how long a move waits for a model's turn; 0 if it is not set.
 	LeaseTTL time.Duration
 
 	Budget []budget.Cap

@@ -64,7 +64,7 @@ func seatKeys() keys {
 		{"failover", enum("quick", "patient").unset("by the runner").
 			doc("how long the seat [waits for a frozen or cut-off node](../howto/fleet.md#fail-over-in-seconds): `quick` about two seconds, and `patient` the fleet's lease TTL. `model` and `echo` seats are `quick`, and all others `patient`")},
 		{"lease_ttl", duration.unset("none").
-			doc("from `5s` to `1h`. It makes `quick` the default of `failover`. A planned move waits at most this long for a model's turn, and a [service](services.md) this long for a sign of its node")},
+			doc("from `5s` to `1h`. It makes `quick` the default of `failover`. A planned move waits at most this long for a model's turn")},
 		{"when_broken", enum("settle", "again").byDefault("settle").
 			doc("what happens to a turn that fails after an outside call: `settle` records the failure, and `again` [retries the turn](turns.md#retries)")},
 		{"budget", budget().doc("[caps](budgets.md) on this seat, with the keys of `company.budget`")},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/lib/clock"
 )
 
@@ -98,6 +99,8 @@ func (x *holdings) fence(handle string, epoch uint64) error {
 		case !ok || s.tenure.Epoch != epoch:
 			return &NotHeldError{handle, epoch}
 		case s.phase == letGo || s.phase == flushed || s.over || x.expired(s):
+			return &NotHeldError{handle, epoch}
+		case x.paused(s) && s.mode == component.Fenced: // its teardown waits for the turn
 			return &NotHeldError{handle, epoch}
 		case x.paused(s): // before stopped, which lets the seat post
 		case s.stopped:

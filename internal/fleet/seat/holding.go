@@ -29,7 +29,7 @@ type holdings struct {
 	held   map[string]*holding
 	failed map[string]time.Time // seats that could not be brought up here, and when
 	pulse  pulse
-	// unpaused is broadcast when the pulse is renewed, and when a tenure is lost.
+	// unpaused is broadcast when the pulse is renewed, when a tenure is lost, and around a teardown.
 	unpaused sync.Cond
 }
 

@@ -401,3 +401,33 @@ func TestAPulseIsRevokedAlsoIfItsRenewalsAreNotHeard(t *testing.T) {
 		b.Conn.Faults.Deafen(false)
 	})
 }
+
+func TestATeardownEndsTheWaitForThePulse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a, b, c := pulsing(t, nil)
+		cutOff(true, a, b, c)
+		f.Advance(2 * time.Second)
+		waiting := fence(c, "quick-c")
+		began := time.Now()
+		c.Host.Hurry(t.Context())
+
+		if err := <-waiting; !errors.As(err, new(*seat.NotHeldError)) || time.Since(began) > 0 {
+			t.Errorf("after %v the fence says %v", time.Since(began), err)
+		}
+	})
+}
+
+func TestSeatsAreNotClaimedWhileThePulseIsOnItsWay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := seattest.New(t, defaultTTL)
+		leveltest.Raise(t, f.Conn)
+		a := f.Start(seattest.Config{ID: "a", Quick: isQuick})
+		a.Conn.Faults.Refuse(events.StreamFleet, f.Subjects.Tenure(events.PulseLease("a")), 3, errors.New("no"))
+		f.Seats("quick-a")
+		holds(f, []*seattest.Node{a}, 1)
+
+		if claim := f.Tenures("quick-a")[0]; claim.Pulse == 0 {
+			t.Errorf("the first claim is %+v", claim)
+		}
+	})
+}

@@ -72,6 +72,8 @@ func (h *Host) teardown(ctx context.Context, handle string, mode component.Mode,
 func (h *Host) partsDown(ctx context.Context, handle string, up int, mode component.Mode, reason events.Reason, then phase) bool {
 	ctx, cancel := context.WithTimeout(ctx, teardownTimeout)
 	defer cancel()
+	h.unpaused.Broadcast()
+	defer h.unpaused.Broadcast()
 	done := h.deps.Watchdog.Working("teardown of seat "+handle, teardownTimeout)
 	left, err := h.takeDown(ctx, handle, up, mode)
 	done()

@@ -257,6 +257,9 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	pass.Released = w.giveBackExcess(ctx, sight, view, plan)
 	w.beat.Waits(gateTimeout)
 	if w.gatePass(ctx, sight.Older) == nil {
+		if !pulsing && (w.waitingSince.IsZero() || time.Since(w.waitingSince) < w.cfg.Heartbeat()) {
+			plan.Claim = nil // quick seats would come up patient, and be released again
+		}
 		var unanswered bool
 		pass.Claimed, pass.NextLapse, unanswered = w.claimPlanned(ctx, plan, sight)
 		pass.leftUrgent = !pulsing || unanswered && w.afterEnd()

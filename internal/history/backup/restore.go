@@ -157,7 +157,7 @@ func (p *Plan) closeTenures(fleet audit.StreamHeader) []events.Event {
 	added := []events.Event{events.StreamMarked{Stream: fleet.Stream, Marker: p.ID, CreatedAt: fleet.CreatedAt}}
 	byName := func(a, b events.Lease) int { return strings.Compare(a.String(), b.String()) }
 	for _, lease := range slices.SortedFunc(maps.Keys(p.file.leases), byName) {
-		if l := p.file.leases[lease]; l.Status == aggregates.LeaseHeld && lease.Kind != events.KindPulse { // a fenced seat rests on no pulse
+		if l := p.file.leases[lease]; l.Status == aggregates.LeaseHeld {
 			added = append(added, events.LeaseFenced{Lease: lease, Epoch: l.Epoch, Owner: l.Owner, Reason: p.meta.Reason, By: events.RestoreActor})
 		}
 	}

@@ -142,7 +142,7 @@ func (f *File) note(m events.Message) error {
 	if _, ok := r.Event.(events.EmailRead); ok {
 		f.ReadsEmail = true
 	}
-	if lease, ok := tenureOf(r.Event); ok {
+	if lease, ok := tenureOf(r.Event); ok && lease.Kind != events.KindPulse { // a restore fences the seats, which then rest on no pulse
 		f.leases[lease] = aggregates.EvolveLease(f.leases[lease], m.Seq, r.Event)
 	}
 	return nil

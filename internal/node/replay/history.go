@@ -112,7 +112,7 @@ func (h *history) note(m events.Message) {
 		switch name := m.Header.Get(events.HeaderType); {
 		case strings.HasSuffix(name, "-claimed"):
 			h.claims[lease] = m.Seq
-			if lease.Kind != events.KindSeat || h.claim == 0 { // a seat's may be shorter
+			if lease.Kind == events.KindNode || lease.Kind == events.KindWorker || h.claim == 0 { // the TTL of a pulse is shorter, and that of an old seat may be
 				h.claim = m.Seq
 			}
 		case strings.HasSuffix(name, "-renewed"):

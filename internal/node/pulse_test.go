@@ -1,0 +1,39 @@
+package node_test
+
+import (
+	"bytes"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node/fleettest"
+)
+
+func TestOnlyTheQuickRolesOfAFleetRestOnAPulse(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		keys, coordination, listen string
+		quick                      bool
+	}{
+		"a fleet":                {"", nodeconfig.CoordinationEmbeddedKV, "127.0.0.1:4222", true},
+		"a patient role":         {"failover: patient, ", nodeconfig.CoordinationEmbeddedKV, "127.0.0.1:4222", false},
+		"a node that none joins": {"lease_ttl: 6s, ", nodeconfig.CoordinationEmbeddedKV, "", false},
+		"a node that takes mail": {"", nodeconfig.CoordinationLocal, "127.0.0.1:4222", false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFleet(t)
+			doc := bytes.ReplaceAll(fleettest.Echoes(1, ""), []byte("runner:"), []byte(c.keys+"runner:"))
+			h := boot(t, f, "a", doc, func(g *node.Given) {
+				g.Config.Coordination.Type = c.coordination
+				g.Config.Stream.Listen = c.listen
+			})
+			awaitShares(t, 30*time.Second, []*hosted{h}, 1)
+
+			if claim := f.Tenures(fleettest.SeatName(0))[0]; (claim.Pulse != 0) != c.quick || claim.TTL.Duration() != f.TTL {
+				t.Errorf("%s: the claim is %+v", name, claim)
+			}
+		})
+	}
+}
