@@ -146,10 +146,10 @@ func (p *process) orderTool() tool.Tool {
 	})
 }
 
-// order makes the outside calls of a turn on a seat that is wide, or has a lease_ttl or customers: the same in each attempt, for every second mail.
+// order makes the outside calls of a turn on a seat that is wide, or has a failover or customers: the same in each attempt, for every second mail.
 func (a agent) order(ctx context.Context, req runner.Request, calls runner.Calls) error {
 	name := "order"
-	if a.p.w.has(sim.Lease, req.Seat) {
+	if a.p.w.has(sim.Failover, req.Seat) {
 		name = serverToolName
 	} else if !a.p.w.wide(req.Seat) && !a.p.w.hasCustomers(req.Seat) {
 		return nil

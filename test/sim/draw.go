@@ -65,8 +65,8 @@ func Draw(seed uint64) Script {
 	if n := seed % 7; n == 2 || n == 4 || n == 6 {
 		s.Steps = append(s.Steps, d.conversations(s, seed%5 != 3 && r.IntN(2) == 0)...)
 	}
-	if seed%4 == 0 {
-		s.Steps = append(s.Steps, d.leases(s)...)
+	if seed%4 == 0 || seed%8 == 5 {
+		s.Steps = append(s.Steps, d.pulses(s)...)
 	}
 	if seed%11 >= 7 {
 		s.Steps = append(s.Steps, d.takings(s)...)

@@ -12,7 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/test/sim"
 )
 
@@ -45,9 +44,13 @@ func (w *world) happen(s sim.Step) {
 		w.operate(s)
 	case sim.Concurrency, sim.Cap, sim.Burst, sim.Interrupt, sim.Runs:
 		w.converse(s)
-	case sim.Lease:
-		w.leaseTTLs[s.Seat] = s.For
+	case sim.Failover:
+		w.failovers[s.Seat] = s
 		w.apply()
+	case sim.Blackout:
+		w.blackout(s.For)
+	case sim.Calm:
+		w.judge.Calm(time.Now().Add(s.For))
 	case sim.Lull: // see recipient
 	case sim.Drop:
 		w.drop(s)
@@ -68,8 +71,8 @@ func (w *world) happen(s sim.Step) {
 		if err != nil || p == nil || lease.Status != aggregates.LeaseHeld || lease.Owner != p.Self {
 			w.fault("%s does not hold %s: %+v (%v)", s.Node, s.Seat, lease, err)
 		}
-		if ttl := w.judge.TTL(s.Seat); s.For != 0 && ttl != s.For {
-			w.fault("the tenure of %s has a TTL of %v, want %v", s.Seat, ttl, s.For)
+		if s.How != "" && w.judge.Quick(s.Seat, lease.Epoch) != (s.How == "quick") {
+			w.fault("the tenure of %s is not %s", s.Seat, s.How)
 		}
 	case sim.Turns:
 		w.plans.add(s.Seat, trouble{s.How, s.For}, s.Times)
@@ -93,7 +96,7 @@ func (w *world) happen(s sim.Step) {
 
 // befall does something to a process that runs.
 func (w *world) befall(p *process, s sim.Step) {
-	every := seattest.Prefix + ".>"
+	st, filter := w.writesTo(s.Stream)
 	faults := p.Conn.Faults
 	switch s.Do {
 	case sim.Crash:
@@ -127,14 +130,14 @@ func (w *world) befall(p *process, s sim.Step) {
 		w.after(time.Duration(s.Times)*time.Second, func() { slow(0) })
 	case sim.Lose:
 		if s.How == "write" {
-			faults.DropWrite(events.Stream(s.Stream), every, s.Times)
+			faults.DropWrite(st, filter, s.Times)
 		} else {
-			faults.DropAnswer(events.Stream(s.Stream), every, s.Times)
+			faults.DropAnswer(st, filter, s.Times)
 		}
 	case sim.Late:
-		faults.LandLate(events.Stream(s.Stream), ">", s.Times, s.For)
+		faults.LandLate(st, filter, s.Times, s.For)
 	case sim.Busy:
-		faults.Refuse(events.Stream(s.Stream), every, s.Times, events.ErrBusy)
+		faults.Refuse(st, filter, s.Times, events.ErrBusy)
 	case sim.Up, sim.Down:
 		p.mu.Lock()
 		for range s.Times {

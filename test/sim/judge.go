@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"sync"
@@ -48,12 +49,14 @@ func (d Deed) String() string {
 //     more turns and sandboxes than its concurrency, nor more turns than its cap;
 //   - no answer or resume overtakes the turn that caused it, no outside call is made
 //     twice, and a person's stop reaches every turn that it is meant for;
-//   - a conversation waits for an outside call that has outlived a short tenure;
+//   - a conversation waits for an outside call that has outlived its tenure;
 //   - no seat is given back while a turn runs there (H6);
 //   - no turn begins or does anything after a later tenure was claimed, after its
 //     own was given back, or once the time that its last renewal bought is over, by
 //     the TTL of its tenure, which is at most the fleet's;
-//   - only a process that is gone is recorded as ended, and only then are its leases taken before they lapse;
+//   - a turn of a quick tenure begins and acts only while the pulse that it names is fresh;
+//   - only a process that is gone is recorded as ended, and only a pulse that has lapsed is revoked; without one of these,
+//     no seat is taken before its lease has lapsed;
 //   - epochs rise, on leases and on cursors;
 //   - a seat sleeps only when no former holder can write, and starts no turn before it has its cursors and memory;
 //   - a turn that was begun before, and of which nobody knows how it ended, is
@@ -91,6 +94,9 @@ type Judge struct {
 
 	unfenced  map[string]uint64 // by seat: the epoch that took over a lapsed lease, while its former holder may still write
 	takeovers map[takeover]time.Time
+
+	pulses map[string][]*pulse // by node id
+	calm   time.Time           // until when no tenure may end
 
 	gone map[events.Incarnation]bool // processes that have ended
 	ends map[events.Incarnation]bool // those of which the log says so
@@ -139,6 +145,7 @@ type Tally struct {
 	Woken                        int // tenures that slept, and woke
 	Witnessed                    int // leases that were taken on a witness's word
 	Takings                      TakingTally
+	Pulses                       PulseTally
 }
 
 type tenure struct {
@@ -148,6 +155,8 @@ type tenure struct {
 	claimed  time.Time
 	extended []time.Time
 	released time.Time // zero: it was not
+	pulse    *pulse    // nil if it is patient
+	fenced   bool      // by an operator
 
 	slept, woke bool // it was established asleep, and awake
 }
@@ -181,7 +190,7 @@ func NewJudge(ttl time.Duration) *Judge {
 		ttl: ttl, seats: map[string][]*tenure{}, cursors: map[string]events.CursorSnapshot{},
 		records: map[attempt]*record{}, starts: map[attempt]int{}, begun: map[string]map[uint64]int{}, running: map[string][]*running{},
 		given: map[letter]time.Time{}, done: map[letter]time.Time{}, stopped: map[letter]bool{}, parked: map[letter]string{}, excused: map[string]bool{},
-		unfenced: map[string]uint64{}, takeovers: map[takeover]time.Time{},
+		unfenced: map[string]uint64{}, takeovers: map[takeover]time.Time{}, pulses: map[string][]*pulse{},
 		gone: map[events.Incarnation]bool{}, ends: map[events.Incarnation]bool{},
 		naps:     map[events.Incarnation][]time.Time{},
 		memories: map[string]*memory{}, episodes: map[letter]bool{}, works: map[letter]string{},
@@ -359,6 +368,7 @@ func (j *Judge) acted(d Deed) {
 	if over := own.proven(d.At).Add(own.ttl); wrong == "" && !d.At.Before(over) {
 		wrong = fmt.Sprintf("its bought time was over at %s", clockOf(over))
 	}
+	wrong = cmp.Or(wrong, own.pulse.forbids(d.At))
 	switch {
 	case wrong == "":
 	case j.slept(d.Owner, own.claimed, d.At):

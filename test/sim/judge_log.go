@@ -17,6 +17,7 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 	if _, renewal := r.Event.(events.LeaseRenewed); r.Stream == events.StreamFleet && !renewal {
 		j.tally.Edges++
 	}
+	j.pulsed(r.Event, at)
 	switch e := r.Event.(type) {
 	case events.LeaseClaimed:
 		j.claimedOverEnded(e, at)
@@ -33,6 +34,10 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 		}
 	case events.LeaseReleased:
 		j.released(e, at)
+	case events.LeaseFenced:
+		if t := j.tenureOf(e.Lease, e.Epoch); t != nil {
+			t.fenced = true
+		}
 	case events.TurnCompleted:
 		l := letter{e.Handle, e.EventID}
 		if _, twice := j.done[l]; twice {
@@ -98,7 +103,10 @@ func (j *Judge) claimed(e events.LeaseClaimed, at time.Time) {
 	}
 	all := j.seats[e.Lease.ID]
 	if len(all) > 0 {
-		if before := all[len(all)-1]; e.Epoch <= before.epoch {
+		before := all[len(all)-1]
+		j.checkTaken(before, e, at)
+		j.checkCalm(e.Lease, at)
+		if e.Epoch <= before.epoch {
 			j.fault("at %s %s claimed %s under epoch %d, after epoch %d", clockOf(at), e.Owner, e.Lease.ID, e.Epoch, before.epoch)
 		}
 	}
@@ -110,10 +118,11 @@ func (j *Judge) claimed(e events.LeaseClaimed, at time.Time) {
 		j.unfenced[e.Lease.ID] = e.Epoch
 	}
 	j.tally.Tenures++
-	j.seats[e.Lease.ID] = append(all, &tenure{epoch: e.Epoch, owner: e.Owner, ttl: ttl, claimed: at})
+	j.seats[e.Lease.ID] = append(all, &tenure{epoch: e.Epoch, owner: e.Owner, ttl: ttl, claimed: at, pulse: j.namedPulse(e, at)})
 }
 
 func (j *Judge) released(e events.LeaseReleased, at time.Time) {
+	j.checkCalm(e.Lease, at)
 	if t := j.tenureOf(e.Lease, e.Epoch); t != nil {
 		t.released = at
 	}
@@ -122,17 +131,6 @@ func (j *Judge) released(e events.LeaseReleased, at time.Time) {
 			j.fault("at %s %s gave %s back while that turn had not ended: %v", clockOf(at), e.Owner, e.Lease.ID, r.Deed)
 		}
 	}
-}
-
-// TTL returns the TTL of the seat's newest tenure, or 0 if it has had none.
-func (j *Judge) TTL(seat string) time.Duration {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	all := j.seats[seat]
-	if len(all) == 0 {
-		return 0
-	}
-	return all[len(all)-1].ttl
 }
 
 func (j *Judge) tenureOf(l events.Lease, epoch uint64) *tenure {

@@ -67,6 +67,7 @@ func (w *world) boot(id string) {
 		p.wire = &wire{Store: n.Conn, p: p, turns: writes{attempts: map[tenureOf]map[uint64]int{}, admitted: map[admission]uint64{}}}
 		p.log = &ears{Handler: g.Log.Handler(), p: p, heard: &heard{reran: map[string]int{}}}
 		g.Log, g.Store, g.Prune = slog.New(p.log), p.wire, pruneEvery
+		withPulse(g)
 		p.inherit(w.nodes[id], g)
 		p.connectSlack(g)
 		p.serveAPI(g)

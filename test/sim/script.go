@@ -32,7 +32,7 @@ type Step struct {
 	Seat   string
 	In     string        // a customer's conversation, in capitals and digits
 	To     string        // a node
-	Stream string        // FLEET, CURSOR, …
+	Stream string        // FLEET, CURSOR, …, or Pulses or Revocations
 	How    string        // a word that the verb knows
 	Times  int           // how often
 	For    time.Duration // how long
@@ -71,7 +71,7 @@ const (
 	Build   Verb = "build"   // node runs the previous release (how=old) or this build (how=new) from its next start
 	Upgrade Verb = "upgrade" // an operator asks to raise the feature level
 	Lull    Verb = "lull"    // only the first five seats get mail for that long
-	Holds   Verb = "holds"   // nothing happens: node has to hold seat now, with a TTL of for if that is given; for stories
+	Holds   Verb = "holds"   // nothing happens: node has to hold seat now, as how=quick or patient if that is given; for stories
 	Turns   Verb = "turns"   // the next times turns of seat: how=fail, panic, break, hang, stubborn, steady or ask (the last seat, and hang), for
 
 	Unreadable Verb = "unreadable" // a new revision fails to apply on node, or on all, for that long
@@ -92,7 +92,9 @@ const (
 	// the nodes are told what anybody can know of its newest process.
 	Reveal Verb = "reveal"
 
-	Lease Verb = "lease" // a revision gives seat a lease_ttl of for, or without for the fleet's
+	Failover Verb = "failover" // a revision gives seat a failover of how and a lease_ttl of for, or removes what the step lacks
+	Blackout Verb = "blackout" // all nodes are cut off from the broker for that long
+	Calm     Verb = "calm"     // nothing happens: no tenure of a seat may end for that long
 
 	Write Verb = "write" // a customer writes times mails to seat, in a conversation; how=guest: its second customer does
 	Take  Verb = "take"  // a person takes that conversation, and returns it after for; how=escalate: the customer asks for her
@@ -107,7 +109,7 @@ const (
 )
 
 var verbs = []Verb{
-	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply, Outage, Erase, Archive, Hide, Expel, Reveal,
+	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Failover, Blackout, Calm, Write, Take, Reply, Outage, Erase, Archive, Hide, Expel, Reveal,
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
 	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }

@@ -160,7 +160,9 @@ func (s *sum) missing() (all []string) {
 		seen[string(caughtArchiver)] = s.granted[caughtArchiver]
 
 		seen["backup"] = s.granted["backup"]
-		seen["quick failover of a short lease"] = s.granted[sim.Lease]
+		seen["quick failover of a silent node"] = s.granted[sim.Failover]
+		seen["seat that was taken after a revocation"] = s.tally.Pulses.Taken
+		seen["pulse that was renewed after its lapse"] = s.tally.Pulses.Resumed
 		seen["turn beside another"] = s.tally.Overlaps
 		seen["outside call"] = s.tally.Calls
 		seen["cap that was used up"] = s.tally.Capped
@@ -196,6 +198,7 @@ func (s *sum) add(o outcome) {
 		s.granted[verb] += n
 	}
 	s.tally.Takings.Add(o.tally.Takings)
+	s.tally.Pulses.Add(o.tally.Pulses)
 	s.tally.Mails += o.tally.Mails
 	s.tally.Posts += o.tally.Posts
 	s.tally.Questions += o.tally.Questions
@@ -218,6 +221,6 @@ func (s *sum) add(o outcome) {
 func (s *sum) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return fmt.Sprintf("%d seeds: %d mails, %d questions (%d timed out), %d jobs, %d reflections, %d turns (%d beside another) with %d deeds and %d outside calls, %d caps used up, %d tenures (%d leases taken on a witness's word), %d turns run again and reported, %d deeds duplicated by uncounted pauses; takings %+v; nodes accepted %v; at rest after %v at the latest",
-		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.AskTimeouts, s.tally.Jobs, s.tally.Reflections, s.tally.Turns, s.tally.Overlaps, s.tally.Deeds-s.tally.Turns, s.tally.Calls, s.tally.Capped, s.tally.Tenures, s.tally.Witnessed, s.tally.Reruns, s.tally.Duplicated, s.tally.Takings, s.granted, s.longest.Round(time.Millisecond))
+	return fmt.Sprintf("%d seeds: %d mails, %d questions (%d timed out), %d jobs, %d reflections, %d turns (%d beside another) with %d deeds and %d outside calls, %d caps used up, %d tenures (%d leases taken on a witness's word), %d turns run again and reported, %d deeds duplicated by uncounted pauses; takings %+v; pulses %+v; nodes accepted %v; at rest after %v at the latest",
+		s.seeds, s.tally.Mails, s.tally.Questions, s.tally.AskTimeouts, s.tally.Jobs, s.tally.Reflections, s.tally.Turns, s.tally.Overlaps, s.tally.Deeds-s.tally.Turns, s.tally.Calls, s.tally.Capped, s.tally.Tenures, s.tally.Witnessed, s.tally.Reruns, s.tally.Duplicated, s.tally.Takings, s.tally.Pulses, s.granted, s.longest.Round(time.Millisecond))
 }

@@ -60,7 +60,7 @@ type world struct {
 	notes   []line
 
 	postures      postures
-	leaseTTLs     map[string]time.Duration // by seat; 0 for the fleet's
+	failovers     map[string]sim.Step // the newest, by seat
 	timeline      timeline
 	conversations conversations
 	people        people
@@ -96,7 +96,7 @@ func play(t *testing.T, s sim.Script) outcome {
 	ctx, end := context.WithCancel(context.WithoutCancel(t.Context()))
 	w := &world{
 		script: s, began: time.Now(), f: seattest.New(t, s.TTL), judge: sim.NewJudge(s.TTL), plans: &plans{next: map[string][]trouble{}, over: make(chan struct{})}, ctx: ctx,
-		nodes: map[string]*process{}, removed: map[string]int{}, placed: map[string]string{}, leaseTTLs: map[string]time.Duration{},
+		nodes: map[string]*process{}, removed: map[string]int{}, placed: map[string]string{}, failovers: map[string]sim.Step{},
 		history: map[events.Stream][]events.Message{}, granted: map[sim.Verb]int{},
 		conversations: conversations{concurrency: map[string]int{}, caps: map[string]int{}},
 	}
@@ -123,9 +123,7 @@ func play(t *testing.T, s sim.Script) outcome {
 	for _, id := range s.Nodes {
 		w.boot(id)
 	}
-	for _, step := range s.Steps {
-		w.at(start.Add(step.At), func() { w.note(step.String()); w.happen(step) })
-	}
+	w.plan(start, s.Steps...)
 	w.at(start.Add(s.Mail), w.send)
 	w.planBackup()
 	well := w.until(start.Add(s.For))
@@ -140,7 +138,7 @@ func play(t *testing.T, s sim.Script) outcome {
 		w.checkAlarms()
 	}
 	if len(w.found()) == 0 {
-		w.checkFailover()
+		w.checkPulses()
 	}
 	out := outcome{faults: w.verdict(), tally: w.judge.Tally(), rested: rested}
 	_, out.tally.Posts = w.checkTriggers()
@@ -260,6 +258,13 @@ func (w *world) at(when time.Time, do func()) {
 	w.due = slices.Insert(w.due, i, event{when, do})
 }
 
+// plan lets steps happen at their times after start.
+func (w *world) plan(start time.Time, steps ...sim.Step) {
+	for _, step := range steps {
+		w.at(start.Add(step.At), func() { w.note(step.String()); w.happen(step) })
+	}
+}
+
 func (w *world) after(d time.Duration, do func()) { w.at(time.Now().Add(d), do) }
 
 // until lets everything happen that is due before that time, and says whether all
@@ -329,7 +334,7 @@ func (w *world) roleKeys(seat string) string {
 	if seat == person {
 		return "kind: human"
 	}
-	keys := "runner: {exec: [simulated]}, memory: {scope: seat}" + w.jobKeys(seat) + w.conversationKeys(seat) + w.leaseKeys(seat) + w.takingKeys(seat)
+	keys := "runner: {exec: [simulated]}, memory: {scope: seat}" + w.jobKeys(seat) + w.conversationKeys(seat) + w.failoverKeys(seat) + w.takingKeys(seat)
 	if i := slices.Index(w.script.Seats, seat); i%2 == 0 || i >= busySeats {
 		keys += ", learning: {by: runner}"
 	}
@@ -416,6 +421,9 @@ func (w *world) unheld() string {
 		lease, err := w.f.Op.Lease(w.ctx, events.SeatLease(seat))
 		if err != nil || lease.Status != aggregates.LeaseHeld || lease.Owner != holders[0].Self {
 			return fmt.Sprintf("%s holds %s, and the log says %+v (%v)", holders[0].Self, seat, lease, err)
+		}
+		if w.judge.Quick(seat, lease.Epoch) != w.quick(seat) {
+			return fmt.Sprintf("the tenure of %s is not as quick or patient as its role", seat)
 		}
 	}
 	return ""

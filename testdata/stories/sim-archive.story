@@ -8,7 +8,7 @@ mail 2s
 for 90s
 at 0s archive
 at 0s concurrency seat=s1 times=2
-at 0s lease seat=s2 for=9s
+at 0s failover seat=s2 for=9s
 at 10s archive how=down for=10s
 at 21s archive how=lose for=6s
 at 30s archive how=stop for=25s
