@@ -11,8 +11,8 @@ import (
 
 const modelPage = "docs/model/README.md"
 
-// /* variant: NAME: kind: what it does wrong */
-var declaredVariant = regexp.MustCompile(`/\* variant: ([A-Z_]+): (assertion|cycle): .+ \*/`)
+// /* variant: NAME: kind [with CONFIGURATION]: what it does wrong */
+var declaredVariant = regexp.MustCompile(`/\* variant: ([A-Z_]+): (?:assertion|cycle)(?: with ([A-Z_]+))?: .+ \*/`)
 
 // Every unsafe variant changes something in its model, and the page counts them
 // all. Needs no spin: `make interop ONLY=model` runs them.
@@ -36,6 +36,10 @@ func TestModelVariants(t *testing.T) {
 			used := regexp.MustCompile(`(?m)^#(?:ifn?def ` + m[1] + `$|(?:el)?if .*defined\(` + m[1] + `\))`)
 			if !used.Match(source) {
 				t.Errorf("%s: variant %s is declared and nothing depends on it", path, m[1])
+			}
+			// Otherwise the variant's counterexample may be one of the safe model too.
+			if m[2] != "" && !strings.Contains(string(source), "\n * configuration: "+m[2]+": ") {
+				t.Errorf("%s: variant %s needs configuration %s, which is not declared and so never verified", path, m[1], m[2])
 			}
 		}
 	}
