@@ -2,10 +2,12 @@ package node_test
 
 import (
 	"bytes"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/agent/runner/service/servicetest"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
@@ -36,4 +38,19 @@ func TestOnlyTheQuickRolesOfAFleetRestOnAPulse(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTheServiceOfAQuickSeatWaitsFiveSecondsForASign(t *testing.T) {
+	var told atomic.Int64
+	agent := func(t *servicetest.Turn) {
+		told.Store(int64(t.TTL))
+		echoes(t)
+	}
+
+	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
+		d.say("hello")
+		if got := time.Duration(told.Load()); got != 5*time.Second {
+			t.Errorf("lease_ttl_ms is %v", got)
+		}
+	}, "concurrency: 20", "lease_ttl: 12s")
 }
