@@ -16,7 +16,8 @@ type Pulses struct {
 // Follow hands over the newest events of all pulses, and then each new one, until ctx ends or the log fails. They are hints, so
 // one that cannot be read is left out. The log clock learns of each as it arrives, which is what makes a takeover prompt.
 func (p Pulses) Follow(ctx context.Context, fn func(events.Recorded)) error {
-	fleet, filter := p.Store.Stream(events.StreamFleet), p.Store.Subjects().Families(events.KindPulse)
+	fleet := p.Store.Stream(events.StreamFleet)
+	filter := p.Store.Subjects().Families(events.KindPulse)
 	hand := func(batch []events.Message, _ bool) error {
 		for _, m := range batch {
 			if r, err := events.Decode(p.Store.Subjects(), m); err == nil {

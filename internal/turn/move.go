@@ -74,11 +74,10 @@ func (f *flight) endCall(over bool) {
 // stillForMove is gate.still. But if the seat's turns can go on elsewhere, it ends them after the seat's lease_ttl.
 func (b *inbox) stillForMove(ctx context.Context) error {
 	agent, err := b.main.worker.Agents.Agent(b.main.seat())
-	patience := agent.LeaseTTL
-	if err != nil || patience == 0 || !agent.Runner.Traits().Resumes { // err: the seat has left the company, and has no next holder
+	if err != nil || agent.LeaseTTL == 0 || !agent.Runner.Traits().Resumes { // err: the seat has left the company, and has no next holder
 		return b.gate.still(ctx)
 	}
-	for ; ; patience = readAgain { // calls end, and a turn that has passed the gate may not be among the flights yet
+	for patience := agent.LeaseTTL; ; patience = readAgain { // calls end, and a turn that has passed the gate may not be among the flights yet
 		waiting, cancel := context.WithTimeout(ctx, patience)
 		err := b.gate.still(waiting)
 		cancel()

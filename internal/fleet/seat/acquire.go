@@ -163,7 +163,8 @@ func (h *Host) claimEach(ctx context.Context, all []*acquisition, began time.Tim
 	for i, a := range all {
 		asked[i] = commands.Claiming{Lease: events.SeatLease(a.handle), Claim: h.cfg.claim(h.EndOf)}
 		asked[i].Claim.Saga, asked[i].Claim.Seen = a.saga, a.seen
-		asked[i].Claim.Pulse, asked[i].Claim.Revoked = h.pulseFor(a.handle), h.revocationOf
+		asked[i].Claim.Pulse = h.pulseFor(a.handle)
+		asked[i].Claim.Revoked = h.revocationOf
 	}
 	for i, c := range h.deps.Leases.ClaimEach(claiming, asked, h.deps.LogClock.UnseenFor) {
 		a := all[i]

@@ -92,7 +92,8 @@ func (w *sweeper) ensurePulse(ctx context.Context, seats []placement.Seat) bool 
 	}
 	needed := slices.ContainsFunc(seats, func(s placement.Seat) bool { return w.deps.Quick(s.Handle) })
 
-	c, sent := w.cfg.claim(w.EndOf), w.deps.Now()
+	c := w.cfg.claim(w.EndOf)
+	sent := w.deps.Now()
 	w.mu.Lock()
 	w.pulse.needed = needed
 	due := w.pulse.tenure.Epoch == 0 && (needed || w.pulse.lost)
@@ -141,10 +142,7 @@ func (h *Host) keepPulse(ctx context.Context) {
 			return
 		}
 	}
-
-	releasing, cancel := context.WithTimeout(context.WithoutCancel(ctx), events.PulseTTL)
-	defer cancel()
-	_ = h.deps.Leases.Release(releasing, h.endPulse(ctx, false), events.ReasonDrain, "") // otherwise a peer revokes it
+	h.endPulse(ctx, false)
 }
 
 func (h *Host) needsPulse() bool {
@@ -203,19 +201,25 @@ func (h *Host) pulseRenewed(t commands.Tenure, sent clock.Instant) {
 	}
 }
 
-// endPulse gives the pulse up, and with it every quick tenure. It returns the pulse's tenure.
-func (h *Host) endPulse(ctx context.Context, lost bool) commands.Tenure {
+// endPulse gives the pulse up, and with it every quick tenure. It releases the pulse only if there is none: a revocation of the
+// next pulse would free such a seat, perhaps before this one's TTL is over. A pulse that is not released is revoked.
+func (h *Host) endPulse(ctx context.Context, lost bool) {
 	h.mu.Lock()
-	t, quick := h.pulse.tenure, h.quickTenures()
-	h.pulse.tenure, h.pulse.lost = commands.Tenure{}, lost
+	t := h.pulse.tenure
+	quick := h.quickTenures()
+	h.pulse.tenure = commands.Tenure{}
+	h.pulse.lost = lost || len(quick) > 0
 	h.mu.Unlock()
 
 	for _, seat := range quick {
 		h.lost(ctx, seat, events.ReasonPulseLost)
 	}
+	if !lost && len(quick) == 0 {
+		releasing, cancel := context.WithTimeout(context.WithoutCancel(ctx), events.PulseTTL)
+		defer cancel()
+		_ = h.deps.Leases.Release(releasing, t, events.ReasonDrain, "")
+	}
 	poke(h.regain)
-
-	return t
 }
 
 // prunePulse keeps the renewals from piling up between the ticks of the retention. It never deletes the newest.

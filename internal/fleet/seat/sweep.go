@@ -262,7 +262,7 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 		}
 		var unanswered bool
 		pass.Claimed, pass.NextLapse, unanswered = w.claimPlanned(ctx, plan, sight)
-		pass.leftUrgent = !pulsing || unanswered && w.afterEnd()
+		pass.leftUrgent = !pulsing || (unanswered && w.afterEnd())
 		w.matchFailover(ctx, view)
 	}
 	pass.NextLapse = w.nextPeerLapse(pass.NextLapse, sight)

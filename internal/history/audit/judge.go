@@ -11,10 +11,7 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 		a.claimed(rec, e)
 	case events.LeaseRenewed:
 		a.extended(rec, e.Lease, e.Epoch, e.Owner, "was renewed")
-		a.namedTTL(e.Lease, e.Epoch, e.Owner, e.TTL, "was renewed")
-		a.namedPulse(e)
-	case events.PulseRevoked:
-		a.pulseRevoked(rec, e)
+		a.namedTerms(e)
 	case events.NodeReported:
 		a.said(e.Owner, &e.Node)
 		a.extended(rec, e.Lease, e.Epoch, e.Owner, "reported on its node")
@@ -76,11 +73,13 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 	return true
 }
 
-// judgeProofs is judgeFleet for the events that prove something: a process's end, and those of the archive.
+// judgeProofs is judgeFleet for the events that prove something: the end of a process or a pulse, and those of the archive.
 func (a *Auditor) judgeProofs(rec events.Recorded) bool {
 	switch e := rec.Event.(type) {
 	case events.NodeEnded:
 		a.nodeEnded(rec, e)
+	case events.PulseRevoked:
+		a.pulseRevoked(rec, e)
 	case events.CallAttested:
 		a.attested(rec, e)
 	case events.CallConcluded:

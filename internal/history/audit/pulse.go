@@ -42,8 +42,9 @@ func (a *Auditor) restsOnRevocation(l *lease, e events.LeaseClaimed) {
 	}
 }
 
-// namedPulse judges the pulse in a renewal. Takers go by it, while the holder obeys that of its claim.
-func (a *Auditor) namedPulse(e events.LeaseRenewed) {
+// namedTerms judges the TTL and the pulse in a renewal. Takers go by them, while the holder obeys those of its claim.
+func (a *Auditor) namedTerms(e events.LeaseRenewed) {
+	a.namedTTL(e.Lease, e.Epoch, e.Owner, e.TTL, "was renewed")
 	if l := a.lease(e.Lease); !l.doubted && l.inForce(e.Epoch, e.Owner) && e.Pulse != l.pulse {
 		a.violation(e.Lease, RuleClaim, "epoch %d of %s was renewed with pulse %d, but was claimed with %d", e.Epoch, e.Owner, e.Pulse, l.pulse)
 	}

@@ -162,7 +162,8 @@ func (f *Fleet) host(n *Node, cfg Config) *seat.Host {
 		Renewed: func([]string) {}, Now: n.Clock.Now, Log: n.Log.Logger(), Observe: cfg.Observe, Watchdog: cfg.Watchdog,
 	}
 	if cfg.Quick != nil {
-		d.Pulses, d.Quick = broker.Pulses{Store: n.Store, Clock: n.logClock}, cfg.Quick
+		d.Pulses = broker.Pulses{Store: n.Store, Clock: n.logClock}
+		d.Quick = cfg.Quick
 		d.Pulsed = func() {}
 	}
 	if cfg.Behind != nil {
