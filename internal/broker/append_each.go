@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -23,6 +24,9 @@ const (
 	// maxBatchBusy is how often a batch is told to come back before its members
 	// are written one by one.
 	maxBatchBusy = 3
+	// pausePerMember bounds the pauses between the repeats of a small batch. The renewal of a pulse goes alone. After a short
+	// outage it has to land well within the half second that the first peer to return waits for it.
+	pausePerMember = 100 * time.Millisecond
 )
 
 // AppendEach stores as many of ws as meet their checks, in atomic batches of at
@@ -64,7 +68,7 @@ func (b *eachBatch) run(ctx context.Context) {
 	sent := b.sends(ctx)
 	defer func() { sent.close() }()
 	got, ok := sent.again(), true
-	for pauses := retry.Backoff(settlePauseMin, settlePauseMax); ok; {
+	for pauses := retry.Backoff(settlePauseMin, min(time.Duration(len(b.ws))*pausePerMember, settlePauseMax)); ok; {
 		err, rest := got.err, pauses.NextBackOff()
 		switch {
 		case err == nil:
