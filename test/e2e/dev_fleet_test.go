@@ -183,7 +183,7 @@ func awaitOneLeader(t *testing.T, dir string) {
 func TestFleetLosesANode(t *testing.T) {
 	t.Parallel()
 	began, dir := time.Now(), t.TempDir()
-	p := startFleet(t, dir, 3, "--company", echoFile(t, 30))
+	p := startFleet(t, dir, 3, "--company", patientFile(t, 30))
 	t.Logf("serves after %v", time.Since(began))
 	even := map[string]int{"node-1": 10, "node-2": 10, "node-3": 10}
 	awaitSpread(t, even, p)

@@ -129,7 +129,7 @@ func TestEstateFailsOverFromEachWrongCopy(t *testing.T) {
 	const event, info = `^HMSG crewlet\.estate\.`, `"name":"CREWLET_ESTATE".*`
 	broker := externalBroker(t)
 	link := newFaultyLink(t, broker)
-	company := fileOf(t, "company.yaml", "company: {name: Acme}\nestate: {}\nroles:\n  - {handle: ann, placement: {node: a}, runner: {echo: {}}}\n")
+	company := fileOf(t, "company.yaml", "company: {name: Acme}\nestate: {}\nroles:\n  - {handle: ann, failover: patient, placement: {node: a}, runner: {echo: {}}}\n")
 	a := startNode(t, fleetNode(t, "a", link.url, company, "--estate-deferral-grace", "1s", "--estate-stall-after", "1s")...)
 	b := startNode(t, fleetNode(t, "b", broker, company)...)
 	a.awaitHeld(0, 1, fleetLimit)

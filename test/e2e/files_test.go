@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/cmd/node/cli/clitest"
@@ -26,4 +27,10 @@ type writerFunc = clitest.WriterFunc
 func echoFile(t *testing.T, n int) (path string) {
 	t.Helper()
 	return fileOf(t, "company.yaml", string(fleettest.Echoes(n, "")))
+}
+
+// patientFile is echoFile for a test that counts tenures or attempts. A busy machine can cost a node its pulse, but not these seats.
+func patientFile(t *testing.T, n int) (path string) {
+	t.Helper()
+	return fileOf(t, "company.yaml", strings.ReplaceAll(string(fleettest.Echoes(n, "")), "runner:", "failover: patient, runner:"))
 }

@@ -32,7 +32,7 @@ func TestCase7StoppedAndResumed(t *testing.T) {
 		fresh, _ := p.Log.From(mark)
 		text := strings.Join(fresh, "\n")
 		for _, seat := range []string{"worker", "sink"} {
-			gone := regexp.MustCompile(`msg=seat_detached .*seat=` + seat + ` .*reason=(ttl_grace|renew_refused)`).FindStringIndex(text)
+			gone := regexp.MustCompile(`msg=seat_detached .*seat=` + seat + ` .*reason=(ttl_grace|renew_refused|pulse_lost)`).FindStringIndex(text)
 			again := regexp.MustCompile(`msg=seat_attached .*seat=` + seat + ` `).FindStringIndex(text)
 			if gone == nil || again == nil || gone[0] > again[0] {
 				t.Errorf("resumed, it did not give %s up before it took it again:\n%s", seat, text)

@@ -27,7 +27,7 @@ type pair struct {
 }
 
 func startPair(t *testing.T, seats int, more ...string) *pair {
-	url, company := externalBroker(t), echoFile(t, seats)
+	url, company := externalBroker(t), patientFile(t, seats)
 	return &pair{t: t, holder: map[string]string{}, nodes: map[string]*running{
 		"a": startFleetNode(t, "a", url, company, more...), "b": startFleetNode(t, "b", url, company, more...),
 	}}

@@ -147,11 +147,11 @@ func TestSeatStaysWhileItsVaultIsSilent(t *testing.T) {
 }
 
 // TestStoppedNodeIsCalledSilent: a process that is stopped with SIGSTOP is called silent by every
-// view of another node, with when its seat will move, before its lease is over.
+// view of another node, with when its patient seat will move, before its lease is over.
 func TestStoppedNodeIsCalledSilent(t *testing.T) {
 	t.Parallel()
 	url, lease := externalBroker(t), []string{"--coordination-lease-ttl-seconds", "30"}
-	doc := companyFile(t, "company.yaml", seatLine("writer", ", placement: {node: a}"))
+	doc := companyFile(t, "company.yaml", seatLine("writer", ", failover: patient, placement: {node: a}"))
 	a, b := startFleetNode(t, "a", url, doc, lease...), startFleetNode(t, "b", url, doc, lease...)
 	a.awaitHeld(0, 1, startLimit)
 	fleettest.Eventually(t, startLimit, "b sees that a lives", func() bool {
