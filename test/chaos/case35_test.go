@@ -31,6 +31,7 @@ func TestCase35ClocksOfBrokerAndNode(t *testing.T) {
 		}
 	}
 	defer w.down()
+	w.patient = true // the case is about the fleet's TTL
 	doc, err := w.company()
 	if err != nil {
 		t.Fatal(err)

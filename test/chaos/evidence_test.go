@@ -52,6 +52,7 @@ type history struct {
 	completions map[string]events.TurnCompleted // by seat and event id
 	parked      map[string]string               // seat and event id: reason
 	given       map[heldUnder]bool              // tenures that their holder gave up after the turn in flight
+	unpulsed    map[heldUnder]bool              // tenures that ended with their node's pulse
 	last        uint64                          // of FLEET
 }
 
@@ -62,7 +63,9 @@ type heldUnder struct {
 }
 
 // willing are the reasons of releases that wait for the turn in flight (H4).
-var willing = []events.Reason{events.ReasonDrain, events.ReasonRebalance, events.ReasonRoleGone, events.ReasonMoved, events.ReasonOperator}
+var willing = []events.Reason{
+	events.ReasonDrain, events.ReasonRebalance, events.ReasonRoleGone, events.ReasonMoved, events.ReasonOperator, events.ReasonFailover,
+}
 
 func workID(seat, event string) string { return seat + " " + event }
 
@@ -81,7 +84,10 @@ func readExport(path string) (*history, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &history{completions: map[string]events.TurnCompleted{}, parked: map[string]string{}, given: map[heldUnder]bool{}}
+	h := &history{
+		completions: map[string]events.TurnCompleted{}, parked: map[string]string{},
+		given: map[heldUnder]bool{}, unpulsed: map[heldUnder]bool{},
+	}
 	for {
 		entry, err := in.Next()
 		if errors.Is(err, io.EOF) {
@@ -115,10 +121,16 @@ func (h *history) add(subjects events.Subjects, m events.Message) error {
 	switch e := r.Event.(type) {
 	case events.LeaseClaimed:
 		edge(opClaim, e.Lease, e.Epoch, e.Owner)
+		if e.Over != nil && e.Over.Revoked != 0 {
+			h.unpulsed[heldUnder{e.Lease.ID, e.Over.Epoch}] = true
+		}
 	case events.LeaseReleased:
 		edge(opRelease, e.Lease, e.Epoch, e.Owner)
 		if e.Lease.Kind == events.KindSeat && slices.Contains(willing, e.Reason) {
 			h.given[heldUnder{e.Lease.ID, e.Epoch}] = true
+		}
+		if e.Reason == events.ReasonPulseLost {
+			h.unpulsed[heldUnder{e.Lease.ID, e.Epoch}] = true
 		}
 	case events.LeaseFenced:
 		edge(opFence, e.Lease, e.Epoch, e.Owner)

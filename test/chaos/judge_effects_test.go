@@ -238,10 +238,11 @@ func (e *evidence) judgeFailed(id, who string, epoch uint64) string {
 
 // broken says whether a fault can have kept a run's effect from being recorded:
 // one on its node or on the log, from a TTL before the effect, for a node cut off
-// so long is fenced, to a moment after it.
+// so long is fenced, to a moment after it. A lost pulse counts as a fault, since a busy
+// machine is enough for that. The audit judges whether it had lapsed.
 func (e *evidence) broken(r record) bool {
 	const before, after = int64(ttl + time.Second), int64(2 * time.Second)
-	return slices.ContainsFunc(e.troubles, func(t trouble) bool {
+	return e.log.unpulsed[heldUnder{r.Seat, r.Epoch}] || slices.ContainsFunc(e.troubles, func(t trouble) bool {
 		return (t.node == "" || t.node == r.Node) && t.from <= r.At+after && t.to >= r.At-before
 	})
 }
@@ -329,6 +330,8 @@ func TestJudgeMail(t *testing.T) {
 		r.Epoch = 7
 		return r
 	}
+	unpulsed := effect(1, 1) // under the epoch that ended with its pulse
+	unpulsed.Epoch = 8
 	id := workID("s", "m")
 	done := func(attempts int, outcome events.TurnOutcome) map[string]events.TurnCompleted {
 		return map[string]events.TurnCompleted{id: {Epoch: 1, Attempts: attempts, Outcome: outcome}}
@@ -354,6 +357,8 @@ func TestJudgeMail(t *testing.T) {
 		"twice, explained":  {[]record{effect(1, 1), effect(2, 2)}, done(2, events.OutcomeDone), nil, hit, 0, failedOpen{}},
 		"twice, no attempt": {[]record{effect(1, 1), effect(1, 2)}, done(1, events.OutcomeDone), nil, hit, 1, failedOpen{}},
 		"twice, no fault":   {[]record{effect(1, 1), effect(2, 2)}, done(2, events.OutcomeDone), nil, nil, 1, failedOpen{}},
+		"twice, no pulse":   {[]record{unpulsed, effect(2, 2)}, done(2, events.OutcomeDone), nil, nil, 0, failedOpen{}},
+		"no pulse, untold":  {[]record{unpulsed, effect(1, 2)}, done(1, events.OutcomeDone), nil, nil, 1, failedOpen{}},
 		"twice, late":       {[]record{effect(1, 1), later(2, 2)}, done(1, events.OutcomeDone), nil, hit, 0, failedOpen{}},
 		"late, no attempt":  {[]record{effect(1, 1), later(1, 2)}, done(1, events.OutcomeDone), nil, hit, 1, failedOpen{}},
 		"reported":          {[]record{effect(1, 1)}, nil, nil, nil, 0, failedOpen{0, 1, 1}},
@@ -371,6 +376,7 @@ func TestJudgeMail(t *testing.T) {
 	} {
 		e := &evidence{records: c.records, troubles: c.troubles, mails: []*mail{{id: "m", seat: "s", acked: 1}},
 			log: &history{completions: c.completions, parked: c.parked, given: map[heldUnder]bool{{"s", 7}: true}}, ledger: map[string]failedOpen{id: c.ledger}}
+		e.log.unpulsed = map[heldUnder]bool{{"s", 8}: true}
 		if got, _ := judgeMail(e); len(got) != c.want {
 			t.Errorf("%s: %d violations, want %d: %v", name, len(got), c.want, got)
 		}

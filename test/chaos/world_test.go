@@ -26,6 +26,7 @@ type world struct {
 	sink    string
 	network bool // there are namespaces and small disks
 	wall    bool // wall clocks can be stepped
+	patient bool // no seat is quick; otherwise every second one is
 	nodes   []*node
 	watch   *watch // from when the fleet is up
 	waiters sync.WaitGroup
@@ -210,6 +211,9 @@ func (w *world) company() (string, error) {
 	fmt.Fprintf(doc, "company: {name: Acme}\nroles:\n")
 	for i := range seats {
 		fmt.Fprintf(doc, "  - {handle: %s, title: Worker %d, runner: {exec: [%q, %s, %q], timeout: 1m}", seatName(i), r, self, agentArg, w.sink)
+		if i%2 == 1 && !w.patient {
+			fmt.Fprintf(doc, ", failover: quick")
+		}
 		if i == seats-1 {
 			fmt.Fprintf(doc, ", placement: {labels: {zone: %s}}", zone(r))
 		}
