@@ -17,7 +17,7 @@ func TestHealthySeatsOutlastAFollower(t *testing.T) {
 	const longest = 2 * time.Second
 	n := trialNetwork(t)
 	provider := must(n.serve(t.Context(), http.HandlerFunc(instantModel)))(t)
-	f := trialFleet(t, n, company(provider, servers, *ttl, "", ""))
+	f := trialFleet(t, n, company(provider, servers, "", ""))
 
 	var healthy, lost []float64
 	for i := range *faultCount {

@@ -19,13 +19,10 @@ import (
 	"github.com/seat-tenure/tenure/test/bench/measure"
 )
 
-// usualTTL is the lease_ttl of the published figures.
-const usualTTL = 6 * time.Second
-
 var (
 	program = flag.String("tenure", "", "absolute path of the program")
 	restate = flag.String("restate", "", "absolute path of node_modules with Restate's server and SDK")
-	ttl     = flag.Duration("ttl", usualTTL, "the seats' lease_ttl; 0 for the fleet's. With another value no file is written")
+	patient = flag.Bool("patient", false, "give the seats failover: patient, so that they wait for the fleet's TTL. No file is written then")
 	rounds  = flag.Int("rounds", 3, "how often each fault is done")
 	only    = flag.String("only", "", "scenarios to run, by comma: parts of their names, such as 20ms or tenure/server; all when empty")
 	kills   = flag.Bool("kills", false, "do only kills. No file is written then")
@@ -104,7 +101,7 @@ func run(ctx context.Context) error {
 		fmt.Fprint(os.Stdout, measure.Text(figures))
 		report.Add(figures...)
 	}
-	published := *ttl == usualTTL && !*kills
+	published := !*patient && !*kills
 	if *out != "" && published && ctx.Err() == nil && slices.Contains(errs, nil) { // else the figures before stay
 		errs = append(errs, report.Save(*out))
 	}
@@ -198,7 +195,7 @@ func (s scenario) start(ctx context.Context, n *network) (system, error) {
 		flags = []string{"--stream-cluster-leaders", "elected"}
 	}
 
-	return startFleet(ctx, n, *program, company(provider, len(n.machines), *ttl, "", ""), flags...)
+	return startFleet(ctx, n, *program, company(provider, len(n.machines), "", ""), flags...)
 }
 
 // figures has the median and the range for each fault and for all together, and the worst of all.

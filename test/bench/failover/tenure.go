@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 )
 
 const (
@@ -58,10 +57,10 @@ func (f fleet) urls(scheme, port string) string {
 }
 
 // company has a provider and that many model seats with a budget. role has further keys of each, and top of the file.
-func company(provider string, seats int, ttl time.Duration, role, top string) string {
+func company(provider string, seats int, role, top string) string {
 	text := fmt.Sprintf("company: {name: Acme}\nproviders: {mock: {api: openai-chat, url: %q}}\n%s\nroles:\n", provider+"/v1", top)
-	if ttl > 0 {
-		role = fmt.Sprintf("lease_ttl: %v, %s", ttl, role)
+	if *patient {
+		role = "failover: patient, " + role
 	}
 	for i := range seats {
 		text += fmt.Sprintf("  - {handle: %s, runner: {model: {provider: mock, name: mock, prompt: Answer.}}, concurrency: 100, "+

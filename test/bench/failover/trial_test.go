@@ -34,12 +34,12 @@ var (
 )
 
 // TestChatsSurviveFaults proves that 200 web chats with outside calls lose, repeat and reorder nothing while holders
-// with a short lease are killed, frozen and cut off.
+// of quick seats are killed, frozen and cut off.
 func TestChatsSurviveFaults(t *testing.T) {
 	ctx, n, bank := t.Context(), trialNetwork(t), newBank(t)
 	provider := must(n.serve(ctx, modeltest.New(llm.ChatCompletions, payEach)))(t)
 	top := fmt.Sprintf("servers: {bank: {url: %q, timeout: 10s}}", must(n.serve(ctx, bank))(t))
-	f := trialFleet(t, n, company(provider, servers, *ttl, "servers: [bank], web: {limits: {day: 100000}}", top))
+	f := trialFleet(t, n, company(provider, servers, "servers: [bank], web: {limits: {day: 100000}}", top))
 
 	chats := make([]*chat, 200)
 	quiet, hush := context.WithCancel(ctx)
@@ -57,8 +57,8 @@ func TestChatsSurviveFaults(t *testing.T) {
 	for i := range *faultCount {
 		retry.Sleep(ctx, 2*time.Second)
 		victim := anyHolder(t, f)
-		// Some faults end before the lease does, and most after it.
-		fault, lasts := faults[i%len(faults)], 4*time.Second+rand.N(9*time.Second)
+		// Some faults end before the pulse lapses, and most after it.
+		fault, lasts := faults[i%len(faults)], 500*time.Millisecond+rand.N(8*time.Second)
 		t.Logf("%s fault %d: %s of %s for %.1f s", time.Now().Format(time.TimeOnly), i+1, fault, victim.id, lasts.Seconds())
 		heal := must(victim.suffer(ctx, fault))(t)
 		retry.Sleep(ctx, lasts)
@@ -99,7 +99,7 @@ func TestChatsSurviveFaults(t *testing.T) {
 	}
 }
 
-// TestLoadMovesNoSeat proves that seats with the shortest lease keep their tenures while no core is ever idle.
+// TestLoadMovesNoSeat proves that quick seats keep their tenures while no core is ever idle.
 // The archive is on and each turn makes a call, so attestations compete with renewals for their stream.
 func TestLoadMovesNoSeat(t *testing.T) {
 	const senders = 64 // for each seat
@@ -109,7 +109,7 @@ func TestLoadMovesNoSeat(t *testing.T) {
 	top := fmt.Sprintf("servers: {bank: {url: %q}}\narchive: {keep: {bank__pay: [eur]}}", must(n.serve(t.Context(), bank))(t))
 	tick := min(time.Minute, *loadFor/3) // the default if there is time, since large purges delay renewals most
 	archive := must(nodes.NewArchive(t.Context(), *program, n.dir))(t)
-	f := trialFleet(t, n, company(provider, servers, *ttl, "servers: [bank]", top), archive.NodeFlags(tick)...)
+	f := trialFleet(t, n, company(provider, servers, "servers: [bank]", top), archive.NodeFlags(tick)...)
 
 	before := epochs(t, f)
 	began := time.Now()
@@ -149,7 +149,7 @@ func TestLoadMovesNoSeat(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	t.Logf("%d turns in %v with lease_ttl %v, each with a call in the archive", total, *loadFor, *ttl)
+	t.Logf("%d turns in %v, each with a call in the archive", total, *loadFor)
 	t.Log(must(archive.Read(t.Context(), "audit"))(t))
 }
 

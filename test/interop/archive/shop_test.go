@@ -130,7 +130,6 @@ roles:
 `
 	deskRole = `  - handle: %s
     supervisor: %s
-    lease_ttl: 6s
     concurrency: 50
     servers: [shop]
     approve: [shop__refund]

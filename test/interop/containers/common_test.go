@@ -113,7 +113,6 @@ roles:
   - handle: support
     runner: {model: {provider: local, name: small, style: chat, prompt: Answer briefly.}}
     concurrency: 10
-    lease_ttl: 6s
     memory: {scope: conversation}
     budget: {turns: {day: 100000}}
     web: {origins: [https://www.shop.example]}

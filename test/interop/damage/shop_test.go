@@ -100,7 +100,6 @@ servers: {shop: {url: %q, timeout: 10s}}
 roles:
 `
 	deskRole = `  - handle: %s
-    lease_ttl: 6s
     concurrency: 8
     servers: [shop]
     approve: [shop__refund]

@@ -72,11 +72,10 @@ func newShopFleet(s *site, w *world) *shopFleet {
 		f.nodes[i] = shopNode{name: name, api: "http://" + free[fmt.Sprint("127.0.0.1:843", i+1)], hooks: natstest.FreePorts(s.tb, 1)[0]}
 	}
 	f.start(0, 1, 2)
-	// A seat that is still to move would wait for its turns, and those for the test. With its lease_ttl, support is
-	// shared out apart from the other two, so it stays wherever it is.
+	// A seat that is still to move would wait for its turns, and those for the test.
 	f.until("the seats are spread, for which dev needs bwrap", func() bool {
 		support, dev, reporter := f.holder("support"), f.holder("dev"), f.holder("reporter")
-		return min(support, dev, reporter) >= 0 && dev != reporter
+		return min(support, dev, reporter) >= 0 && dev != reporter && support != dev && support != reporter
 	})
 	return f
 }

@@ -161,8 +161,8 @@ func (c *chat) visit(ctx context.Context, text string) error {
 
 // killDuringAnswers kills the holder of support while a third of the answers are on their way, and the rest are held.
 func (d *day) killDuringAnswers(holder int) {
-	if why := d.tenure(d.nodes[holder].api, "seat", "explain", "support"); !strings.Contains(why, "lease_ttl 6s") {
-		d.t.Fatalf("support has no short lease:\n%s", why)
+	if why := d.tenure(d.nodes[holder].api, "seat", "explain", "support"); !strings.Contains(why, "its tenure is quick") {
+		d.t.Fatalf("support is not quick:\n%s", why)
 	}
 	d.openEarly()
 	d.await("a first answer", func() bool {
