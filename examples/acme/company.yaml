@@ -69,9 +69,9 @@ roles:
     price: {input: 2, output: 10}
     # Up to eight customers are served at once, and the mail of each in order.
     concurrency: 8
-    # If its node is lost, another takes over after 6 s instead of the fleet's lease TTL. That suits
-    # a model best: a program that loses its lease starts its turn again, so `validate` warns.
-    lease_ttl: 6s
+    # If its node falls silent, another takes over in about 2 s instead of the fleet's lease TTL. That
+    # is the default for a model, which continues its turn. A program starts its turn again.
+    failover: quick
     budget: {usd: {day: 20}}
     # Strangers talk to this seat, so it has no tool that writes shared pages or files.
     seat_tools: [send, ask, remember, recall, list_tasks, get_task, add_task, claim_task, update_task, withdraw]
