@@ -180,7 +180,7 @@ func (f *stallFleet) round(lost string, disturb disturbance) (harm []string, asI
 	finish()
 
 	harm = append(harm, endedSince(f.awaitWhole(), before[len(before)-1].Seq, lost)...)
-	if paid := int(f.paid.Swap(0)); paid > len(seats) || paid < len(seats) && len(harm) == 0 {
+	if paid := int(f.paid.Swap(0)); paid > len(seats) || (paid < len(seats) && len(harm) == 0) {
 		f.t.Errorf("%d turns have made %d payments", len(seats), paid)
 	}
 
