@@ -100,7 +100,8 @@ func TestCase27MemoryWhileAllNodesRestart(t *testing.T) {
 	t.Parallel()
 	seats := fleettest.Depth(3, 6, 6)
 	brokers := natstest.R1(t)
-	url, company := brokers.Server(0).NodeURL(), patientFile(t, seats)
+	url := brokers.Server(0).NodeURL()
+	company := patientFile(t, seats)
 	ids, nodes, args := []string{"a", "b", "c"}, map[string]*running{}, map[string][]string{}
 	q := &memoryQuestions{t: t, nodes: map[string]*client.Client{}, codes: map[string]int{}}
 	start := func(id string) {

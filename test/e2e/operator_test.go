@@ -27,7 +27,8 @@ type pair struct {
 }
 
 func startPair(t *testing.T, seats int, more ...string) *pair {
-	url, company := externalBroker(t), patientFile(t, seats)
+	url := externalBroker(t)
+	company := patientFile(t, seats)
 	return &pair{t: t, holder: map[string]string{}, nodes: map[string]*running{
 		"a": startFleetNode(t, "a", url, company, more...), "b": startFleetNode(t, "b", url, company, more...),
 	}}
