@@ -37,8 +37,9 @@ type PulseLog interface {
 type pulse struct {
 	tenure commands.Tenure // zero while the node has none
 	pace
-	needed bool // the company has quick seats
-	lost   bool // peers may count this node out until it claims the next pulse
+	giveUp func() // ends the newest renewal, if that is still under way; may be nil
+	needed bool   // the company has quick seats
+	lost   bool   // peers may count this node out until it claims the next pulse
 }
 
 // paused reports whether the seat has to wait for the pulse. The caller holds x.mu.
@@ -158,10 +159,11 @@ func (h *Host) renewPulse(ctx context.Context) (pause time.Duration, lost error)
 	t := h.pulse.tenure
 	t.TTL = h.pulse.next(sent, h.cfg.Heartbeat())
 	patience := h.cfg.TTL - clock.HolderElapsed(h.pulse.proved, sent)
-	h.mu.Unlock()
-
 	round, cancel := context.WithTimeout(ctx, max(patience, t.TTL))
 	defer cancel()
+	h.pulse.giveUp = cancel
+	h.mu.Unlock()
+
 	answered := h.deps.Pulses.Expect(t.TTL / tripsPerPulse)
 	r := h.deps.Leases.Renew(round, []commands.Tenure{t})[0]
 	answered()
@@ -175,6 +177,19 @@ func (h *Host) renewPulse(ctx context.Context) (pause time.Duration, lost error)
 	}
 
 	return passAgain / 2, nil
+}
+
+// overhear takes in an event of this node's pulse. If that is a renewal whose answer stays away, the next one is written over it.
+// To settle it would take a read, and after an election reads come back later than the writes of the peers do.
+func (h *Host) overhear(heard aggregates.Lease) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	p := &h.pulse
+	ours := heard.Status == aggregates.LeaseHeld && heard.Epoch == p.tenure.Epoch
+	if ours && heard.Last > p.tenure.Last && p.giveUp != nil {
+		p.tenure.Last = heard.Last
+		time.AfterFunc(p.ttl/tripsPerPulse, p.giveUp)
+	}
 }
 
 // pulseRenewed takes in a renewal that was stored, and lets all go on that has waited for it.

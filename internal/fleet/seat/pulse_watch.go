@@ -18,7 +18,7 @@ type pulseWatch struct {
 	*Host
 
 	heardMu sync.Mutex
-	heard   map[string]aggregates.Lease // by node id
+	heard   map[string]aggregates.Lease // of the peers, by node id
 }
 
 // run watches until ctx ends.
@@ -39,7 +39,7 @@ func (w *pulseWatch) run(ctx context.Context) {
 
 		pause = events.PulseTTL
 		for node, pulse := range pulses {
-			if node != w.cfg.NodeID && pulse.Status == aggregates.LeaseHeld {
+			if pulse.Status == aggregates.LeaseHeld {
 				pause = sooner(pause, w.check(ctx, node, pulse), true)
 			}
 		}
@@ -47,7 +47,12 @@ func (w *pulseWatch) run(ctx context.Context) {
 }
 
 func (w *pulseWatch) hear(r events.Recorded) {
-	w.note(events.NodeIn(r.Subject), aggregates.EvolveLease(aggregates.Lease{}, r.Seq, r.Event))
+	pulse := aggregates.EvolveLease(aggregates.Lease{}, r.Seq, r.Event)
+	if node := events.NodeIn(r.Subject); node == w.cfg.NodeID {
+		w.overhear(pulse)
+	} else {
+		w.note(node, pulse)
+	}
 }
 
 func (w *pulseWatch) note(node string, pulse aggregates.Lease) {
