@@ -144,9 +144,9 @@ func (a *Auditor) entitled(l *lease, e events.LeaseClaimed) {
 	case over.Local && e.Owner == s.Owner:
 		a.violation(e.Lease, RuleClaim, "epoch %d says that its own incarnation %s is dead", e.Epoch, e.Owner)
 	case over.Local:
-	case !over.Proves(l.ttl):
+	case !over.Proves(l.ttlAt(e.Lease, over.LastSeq)):
 		a.violation(e.Lease, RuleClaim, "epoch %d took over a tenure unseen for %v, which lapses after %v",
-			e.Epoch, over.Unseen.Duration(), events.LapsesAfter(l.ttl.Duration()))
+			e.Epoch, over.Unseen.Duration(), events.LapsesAfter(l.ttlAt(e.Lease, over.LastSeq).Duration()))
 	}
 }
 

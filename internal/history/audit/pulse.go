@@ -8,10 +8,7 @@ import (
 // pulseRevoked judges the evidence that the pulse had lapsed. A false revocation entitles to no claim.
 func (a *Auditor) pulseRevoked(rec events.Recorded, e events.PulseRevoked) {
 	l := a.lease(e.Lease)
-	ttl := max(e.TTL, events.MillisOf(events.PulseTTL))
-	if e.LastSeq == l.state.Last { // otherwise that renewal is pruned, and only the revocation tells its TTL
-		ttl = max(ttl, events.MillisOf(l.state.TTL))
-	}
+	ttl := max(e.TTL, l.ttlAt(e.Lease, e.LastSeq))
 
 	switch {
 	case !events.Over{Unseen: e.Unseen}.Proves(ttl):
@@ -26,6 +23,19 @@ func (a *Auditor) pulseRevoked(rec events.Recorded, e events.PulseRevoked) {
 		a.revocations[rec.Seq] = e
 	}
 	l.state = aggregates.EvolveLease(l.state, rec.Seq, e)
+}
+
+// ttlAt returns the TTL that evidence about the event at seq must go by. Each event of a pulse states its own. Of one
+// that is pruned, only the least is known.
+func (l *lease) ttlAt(name events.Lease, seq uint64) events.Millis {
+	switch {
+	case name.Kind != events.KindPulse:
+		return l.ttl
+	case seq == l.state.Last:
+		return events.MillisOf(max(l.state.TTL, events.PulseTTL))
+	}
+
+	return events.MillisOf(events.PulseTTL)
 }
 
 // restsOnRevocation judges a claim which says that the pulse of the tenure in force was revoked.
