@@ -62,7 +62,9 @@ func (q queryResolver) ExplainPlacement(ctx context.Context, handle string, with
 	if x.Verdict == placement.SeatUnproven && seat.Unproven != nil && seat.Unproven.Why != "" {
 		x.Why += ": " + seat.Unproven.Why
 	}
-	if h := seat.Holder; h != nil && h.Pulse != 0 {
+	if h := seat.Holder; h != nil && known.unpulsed(h) {
+		x.Why += "; its last holder " + h.NodeID() + " fell silent, and lost it with its pulse"
+	} else if h != nil && h.Pulse != 0 {
 		x.Why += "; its tenure is quick, so it moves within seconds if its node falls silent"
 	}
 	x.Why = notStarted(tried.Items) + x.Why
@@ -131,11 +133,11 @@ func (r *reading) allSeats(ctx context.Context) ([]projections.Seat, error) {
 
 // placementView is the fleet as the seat's holder would plan with it: a teardown
 // that fails is charged where it sits (P7). Of a holder whose time is over the seat
-// is not free yet.
+// is not free yet, unless its pulse is revoked.
 func (r *reading) placementView(known roster, seats []projections.Seat, of projections.Seat, company, unknownLives bool) placement.View {
 	v := r.placing(known, seats, unknownLives)
 	v.CompanyKnown = company
-	if of.Holder == nil {
+	if of.Holder == nil || known.unpulsed(of.Holder) {
 		return v
 	}
 	v.Self = of.Holder.NodeID()

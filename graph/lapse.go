@@ -127,22 +127,51 @@ func (r *reading) readTakeover(ctx context.Context, t projections.Tenure, e *lea
 	e.ttl = own.TTL.Duration()
 	e.over = t.Ended.At
 
+	if revoked := orZero(taker.Over).Revoked; revoked != 0 {
+		return r.readRevocation(ctx, t, own.Pulse, revoked, e)
+	}
+
+	return r.readUnseen(ctx, t, orZero(taker.Over), claims[1], e)
+}
+
+// readRevocation completes e from the revocation at a position, which has freed t. t names that pulse or an earlier one.
+func (r *reading) readRevocation(ctx context.Context, t projections.Tenure, pulse, position uint64, e *leaseEvidence) error {
+	found, err := r.deps.eventsAt(ctx, []uint64{position})
+	if err != nil {
+		return err
+	}
+	revoked, _ := found[0].Event.(events.PulseRevoked)
+	e.ttl = revoked.TTL.Duration()
+	e.over = found[0].At
+	if revoked.Epoch != pulse { // the renewals of a later pulse say nothing of t
+		return nil
+	}
+
+	return r.readUnseen(ctx, t, events.Over{LastSeq: revoked.LastSeq, Unseen: revoked.Unseen}, found[0], e)
+}
+
+// readUnseen completes e from the evidence of a lapse that a taker has given in an event.
+func (r *reading) readUnseen(ctx context.Context, t projections.Tenure, over events.Over, taken events.Recorded, e *leaseEvidence) error {
 	// If the taker saw only the claim, the renewals may have been pruned, and the claim's age says nothing of theirs.
-	if taker.Over == nil || taker.Over.LastSeq <= t.Claimed {
+	if over.LastSeq <= t.Claimed {
 		return r.readLastWrite(ctx, t, e)
 	}
-	stamp, exact, err := r.stampAt(ctx, taker.Over.LastSeq)
+	stamp, exact, err := r.stampAt(ctx, over.LastSeq)
 	if err != nil || exact {
 		e.renewed = stamp
 		return err
 	}
 
-	started, err := r.newestBefore(ctx, projections.EventFilter{Node: taker.Owner.NodeID(), Types: []string{"node-claimed"}}, t.Ended.Position)
+	taker := taken.Meta.Source
+	started, err := r.newestBefore(ctx, projections.EventFilter{Node: taker.NodeID(), Types: []string{"node-claimed"}}, taken.Seq)
+	if err != nil {
+		return err
+	}
 	e.alive = laterOf(e.alive, stamp)
-	e.unseen = taker.Over.Unseen.Duration()
-	e.watched = started > 0 && started < taker.Over.LastSeq && taker.Owner != t.Owner
+	e.unseen = over.Unseen.Duration()
+	e.watched = started > 0 && started < over.LastSeq && taker != t.Owner
 
-	return err
+	return nil
 }
 
 // readOverdue reports whether a tenure in force has missed a renewal, and then completes e.
@@ -160,7 +189,11 @@ func (r *reading) readOverdue(ctx context.Context, t projections.Tenure, e *leas
 		return false, err
 	}
 
-	liveness := r.tenureLiveness(seat.Holder)
+	if known.unpulsed(seat.Holder) {
+		return true, r.readRevocation(ctx, t, seat.Holder.Pulse, known.revoked[t.NodeID()].Position, e)
+	}
+
+	liveness := r.liveness(t.Owner)
 	if _, silent := known.silent[t.Owner]; liveness == events.Live && !silent && r.deps.Ended.IsZero() {
 		return false, nil // the usual case needs no read of the log
 	}

@@ -162,7 +162,7 @@ func (r *resolver) addSeat(ctx context.Context, handle string, f *explain.WaitFa
 		return err
 	}
 
-	f.Unserved = seat.State() != projections.SeatHeld || r.deps.Leases.Liveness(seat.Holder.Owner) == events.Lapsed
+	f.Unserved = seat.State() != projections.SeatHeld || readingOf(ctx).tenureLiveness(seat.Holder) == events.Lapsed
 	if f.Unserved {
 		return nil
 	}

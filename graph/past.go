@@ -77,6 +77,7 @@ func (r *reading) then(ctx context.Context, at model.PointInTime) (*reading, err
 		return nil, err
 	}
 	p := &pastFleet{deps: r.deps, lives: map[events.Incarnation]events.Liveness{}, lost: map[events.Incarnation]uint64{}}
+	p.asked = orZero(at.Time)
 	p.witnesses = map[events.Incarnation]projections.Tenure{}
 	p.read = func(fn func(projections.Reader) error) error { return r.read(ctx, fn) }
 	err := p.read(func(now projections.Reader) (err error) {
@@ -131,7 +132,7 @@ func (r *reading) judgePast(ctx context.Context, p *pastFleet, at model.PointInT
 			return nil, err
 		}
 		p.lives[owner] = livenessAt(lapse, when)
-		if p.lives[owner] == events.Lapsed && when.Sub(*lapse.LapsedBy) < r.deps.LeaseTTL-ttl { // its presence outlasts a short lease
+		if p.lives[owner] == events.Lapsed && when.Sub(*lapse.LapsedBy) < r.deps.LeaseTTL-ttl { // its presence outlasts its pulse
 			p.lives[owner] = events.LivenessUnknown
 		}
 	}
@@ -146,6 +147,7 @@ type pastFleet struct {
 	projections.Reader // nil
 	deps               *Deps
 	asOf               projections.AsOf
+	asked              time.Time // zero if a position was asked for
 	fleet              projections.Fleet
 	company            projections.Company // only its revision and level
 	seats              []projections.Seat  // by handle, without what mark adds

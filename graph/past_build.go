@@ -253,6 +253,11 @@ func (p *pastFleet) takenOver(t projections.Tenure) uint64 {
 	if t.Ended == nil || t.Ended.End != projections.EndLapsed || t.Ended.Position > p.asOf.Position {
 		return 0
 	}
+	// The node's presence and its patient seats outlast its pulse.
+	if t.Ended.Reason == string(events.ReasonPulseLost) && laterOf(p.asked, p.asOf.At).Sub(t.Ended.At) < p.deps.LeaseTTL {
+		return 0
+	}
+
 	return t.Ended.Position
 }
 

@@ -1,7 +1,9 @@
 package graph
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/seat-tenure/tenure/aggregates/placement"
@@ -43,8 +45,10 @@ func (r *reading) readRoster() (roster, error) {
 		return known, err
 	}
 	known.counts, known.newest = fleet.Counts, c.Revision
-	known.failing, known.silent = r.deps.Host.Failing(), r.deps.Host.Silent()
+	known.failing = r.deps.Host.Failing()
 	known.refused = r.deps.Host.Refusals()
+	known.silent = map[events.Incarnation]events.Silence{}
+	maps.Copy(known.silent, r.deps.Host.Silent())
 	known.revoked = map[string]projections.Revocation{}
 	for _, n := range fleet.Nodes {
 		known.revoked[n.ID] = n.Revoked
@@ -54,6 +58,11 @@ func (r *reading) readRoster() (roster, error) {
 		// A dead node looks alive for one TTL after each start of this one, so a removed one must have seats too.
 		if n.Removed == nil || (n.SeatsHeld > 0 && r.liveness(n.Holder.Owner) == events.Live) {
 			known.nodes = append(known.nodes, n)
+		}
+		if n.Silent() && r.liveness(n.Holder.Owner) == events.Live {
+			// Until the host counts the node as silent, its leases are at most about a heartbeat old.
+			lapses := cmp.Or(known.silent[n.Holder.Owner].Lapses, r.deps.LeaseTTL-r.deps.LeaseTTL/heartbeatsPerTTL)
+			known.silent[n.Holder.Owner] = events.Silence{For: r.deps.Now().Sub(n.Revoked.Heard), Lapses: lapses}
 		}
 	}
 	return known, nil
@@ -104,7 +113,9 @@ func (r *reading) placing(known roster, seats []projections.Seat, unknownLives b
 			h.Seats = append(h.Seats, s.Placement())
 		}
 	}
+	silent := map[string]bool{}
 	for _, n := range known.nodes {
+		silent[n.ID] = n.Silent()
 		if h.Alive(n.Holder.Owner) {
 			facts := n.Facts()
 			facts.Withdrawn = facts.Withdrawn || n.Removed != nil || n.Silent() // as the nodes' sweeps have it
@@ -113,6 +124,10 @@ func (r *reading) placing(known roster, seats []projections.Seat, unknownLives b
 	}
 	v := h.View()
 	v.Refusals = known.refused
+	for i, n := range v.Nodes {
+		v.Nodes[i].Silent = silent[n.ID]
+	}
+
 	return v
 }
 

@@ -42,6 +42,7 @@ func seatOf(s projections.Seat, state model.SeatState, listed int) *model.Seat {
 		epoch := model.Epoch(h.Epoch)
 		out.Owner, out.Epoch, out.Since, out.Preferred = text(string(h.Owner)), &epoch, stamped(h.Since), text(h.Preferred)
 		out.Holder, out.LeaseTTL = h.Owner, h.TTL.Duration()
+		out.Pulse = h.Pulse
 		out.Asleep = h.Asleep && state == model.SeatStateHeld
 	}
 	if why, failed := s.StartError(); failed {
@@ -199,7 +200,7 @@ func (s seatResolver) Holder(ctx context.Context, seat *model.Seat) (*model.Node
 	return r.node(known, seat.Holder.NodeID()), nil
 }
 
-// Silence tells of the incarnation that holds the seat.
+// Silence tells of the incarnation that holds the seat, until the tenure has lapsed.
 func (s seatResolver) Silence(ctx context.Context, seat *model.Seat) (*model.Silence, error) {
 	if seat.Holder == "" {
 		return nil, nil
@@ -209,10 +210,17 @@ func (s seatResolver) Silence(ctx context.Context, seat *model.Seat) (*model.Sil
 	if err != nil {
 		return nil, err
 	}
+
 	silence := r.silence(known, seat.Holder)
-	if silence != nil && seat.LeaseTTL > 0 && seat.LeaseTTL < s.deps.LeaseTTL {
+	switch {
+	case silence == nil, known.revoked[seat.Holder.NodeID()].Frees(seat.Pulse):
+		return nil, nil
+	case seat.Pulse != 0:
+		silence.SeatsMoveAt = silence.Since.Add(events.LapsesAfter(events.PulseTTL))
+	case seat.LeaseTTL > 0 && seat.LeaseTTL < s.deps.LeaseTTL: // claimed by release 0.6.0
 		silence.SeatsMoveAt = silence.Since.Add(events.LapsesAfter(seat.LeaseTTL))
 	}
+
 	return silence, nil
 }
 

@@ -99,6 +99,9 @@ func claimSeat(rows Rows, r events.Recorded, e events.LeaseClaimed) error {
 	}
 	if before.Holder != nil {
 		lapsed := Ended{End: EndLapsed, Position: r.Seq, At: stamp(r)}
+		if e.Over != nil && e.Over.Revoked != 0 {
+			lapsed.Reason = string(events.ReasonPulseLost)
+		}
 		if err := endTenure(rows, before.Holder.Claimed, lapsed); err != nil {
 			return err
 		}

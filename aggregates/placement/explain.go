@@ -16,7 +16,7 @@ const (
 	SeatUnproven    Verdict = "unproven"    // stuck here
 	SeatUnplaceable Verdict = "unplaceable" // no counted node matches
 	SeatFree        Verdict = "free"        // no node holds it, as far as the hints know
-	SeatWaiting     Verdict = "waiting"     // its holder has no live presence; its lease may still run
+	SeatWaiting     Verdict = "waiting"     // its holder is silent or has no live presence; its lease may still run
 	SeatMisplaced   Verdict = "misplaced"   // its holder does not match its placement
 	SeatLeaving     Verdict = "leaving"     // its holder is draining or withdrawn
 	SeatSurplus     Verdict = "surplus"     // its holder is over its share of the group
@@ -87,6 +87,9 @@ func (x Explanation) unplaceable(f *fleet, g *group) Explanation {
 		case !n.Seats:
 			why = append(why, id+" does not run seats")
 			rules = append(rules, "P13")
+		case n.Silent:
+			why = append(why, id+" is silent")
+			rules = append(rules, "P1")
 		case n.Withdrawn:
 			why = append(why, id+" has withdrawn its seats")
 			rules = append(rules, "P8")
@@ -137,6 +140,8 @@ func (v View) explainHeld(x Explanation, f *fleet, g *group) Explanation {
 	switch held := v.tally(g)[x.Holder]; {
 	case !live:
 		return x.says(SeatWaiting, x.Holder+" has no live presence; the seat is claimed when its lease is released or lapses", "P1", "P12", "P13")
+	case n.Silent:
+		return x.says(SeatWaiting, x.Holder+" is silent; the seat is claimed when its lease lapses, unless the node comes back", "P1", "P12")
 	case !n.Seats || !g.fits(n):
 		return x.says(SeatMisplaced, x.Holder+" does not match its placement ("+g.Name+") and gives it back at its next pass", "P3", "P5")
 	case n.Withdrawn:

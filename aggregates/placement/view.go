@@ -19,6 +19,7 @@ type Node struct {
 	Seats     bool // it runs seats
 	Draining  bool // or cordoned: claims nothing, keeps what it holds, is not counted (P13)
 	Withdrawn bool // its presence says seats_withdrawn (P8)
+	Silent    bool // it is Withdrawn because its pulse is revoked. Only explanations read this
 	// Unread: it does not run the newest revision of the company, perhaps because its build cannot read it.
 	// It counts in the shares, but takes no seat (P10).
 	Unread bool

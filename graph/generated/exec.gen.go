@@ -12164,7 +12164,7 @@ type Node {
   incarnation: String!
   "Whether it is there."
   state: NodeState!
-  "Set while the node has not renewed its leases for a heartbeat and they have not lapsed. Otherwise null, also while the answering node cannot tell."
+  "Set once the node's pulse is revoked or it has not renewed its leases for a heartbeat, until it is back or they lapse. Otherwise null, also while the answering node cannot tell."
   silence: Silence
   "Roles that it was started with; none means all."
   roles: [String!]!
@@ -12207,7 +12207,7 @@ type Node {
 type Silence {
   "When it renewed its leases last, at the latest."
   since: Time!
-  "When other nodes may take its seats, at the earliest, unless it renews before."
+  "When other nodes may take its seats, at the earliest, unless it renews before. For a node, this is about its patient seats: quick ones are free once its pulse is revoked."
   seatsMoveAt: Time!
 }
 
@@ -12255,7 +12255,7 @@ type Seat {
   epoch: Epoch
   "When the tenure in force began. A renewal never moves it."
   since: Time
-  "When the tenure ends without a renewal, by the store's clock. Read from the log; null in lists of more than 50."
+  "When the tenure ends without a renewal, by the store's clock. A quick one ends sooner if its pulse is revoked. Read from the log; null in lists of more than 50."
   expiresAt: Time
   "Node that the tenure in force names as the one to run the seat again; a hint of placement."
   preferred: ID
@@ -12265,7 +12265,7 @@ type Seat {
   pause: Pause
   "For how many seconds its teardown has been failing, rounded down; null when none is. Its holder keeps the lease until it is proven."
   unprovenSeconds: Int
-  "Set while the holder's node is silent; see Node."
+  "Set while the holder's node is silent, until the tenure lapses or loses its pulse; see Node."
   silence: Silence
   "Whether a turn of the tenure in force runs now; null when the log does not say."
   working: Boolean
@@ -12424,7 +12424,7 @@ type Tenure {
   endedPosition: Position
   "How it ended; null while the tenure is in force."
   end: TenureEnd
-  "Why it was released or fenced."
+  "Why it was released or fenced; pulse_lost if it was taken over because its pulse was revoked."
   reason: String
   "How its lease ran out, if it was taken over, or is not known to have been renewed up to its fence or up to now. Otherwise null."
   lapse: Lapse

@@ -1986,7 +1986,7 @@ type SharedSkills struct {
 type Silence struct {
 	// When it renewed its leases last, at the latest.
 	Since time.Time `json:"since"`
-	// When other nodes may take its seats, at the earliest, unless it renews before.
+	// When other nodes may take its seats, at the earliest, unless it renews before. For a node, this is about its patient seats: quick ones are free once its pulse is revoked.
 	SeatsMoveAt time.Time `json:"seatsMoveAt"`
 }
 
@@ -2090,7 +2090,7 @@ type Tenure struct {
 	EndedPosition *Position `json:"endedPosition"`
 	// How it ended; null while the tenure is in force.
 	End *TenureEnd `json:"end"`
-	// Why it was released or fenced.
+	// Why it was released or fenced; pulse_lost if it was taken over because its pulse was revoked.
 	Reason *string `json:"reason"`
 	// How its lease ran out, if it was taken over, or is not known to have been renewed up to its fence or up to now. Otherwise null.
 	Lapse *Lapse `json:"lapse"`

@@ -62,6 +62,7 @@ type Seat struct {
 	UnprovenWhy *string            // what its holder said of that
 	Holder      events.Incarnation // "" when no node holds it
 	LeaseTTL    time.Duration      // of the tenure in force
+	Pulse       uint64             // of the same; see events.LeaseClaimed
 	Listed      int                // how many seats the list has that it was read for
 
 	// Cursors reads those of the inboxes of all seats in that list, once. With an error it returns

@@ -71,7 +71,13 @@ func (n apiNode) condition(now time.Time) string {
 	if n.Silence == nil {
 		return string(n.State)
 	}
-	return string(n.State) + ", " + silent(*n.Silence, now) + ", its seats move " + soon(n.Silence.Moves, now)
+
+	text := string(n.State) + ", " + silent(*n.Silence, now)
+	if n.SeatsHeld == nil || *n.SeatsHeld > 0 { // quick seats have moved already
+		text += ", its seats move " + soon(n.Silence.Moves, now)
+	}
+
+	return text
 }
 
 func silent(s client.SilentNode, now time.Time) string {

@@ -38,8 +38,8 @@ func (c *cli) seatFenceCommand() *cobra.Command {
 		`Records in the event log that a seat's lease cannot be renewed, whether or not its holder
 answers. A healthy holder stops at its next renewal and releases the seat. Any node with
 room then claims it, even the same one, and runs the unfinished turns again. If the holder
-does not answer, the seat is unserved until its lease is over. If the holder is healthy,
-"tenure seat release" or "tenure seat move" is faster and gentler.`,
+does not answer, the seat is unserved until its lease is over, even if it is quick. If the
+holder is healthy, "tenure seat release" or "tenure seat move" is faster and gentler.`,
 		"  tenure seat fence writer --reason 'its node does not answer and does not die'",
 		nil, nil)
 }

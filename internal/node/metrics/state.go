@@ -75,7 +75,7 @@ func newState(of State) *state {
 		silent: desc("tenure_nodes_silent",
 			"Other nodes that had not renewed their presence for a heartbeat when this node last looked, and whose leases have not lapsed."),
 		silentLapse: desc("tenure_nodes_silent_lapse_seconds",
-			"How long until the first silent node's presence lapses and other nodes may take its seats. Seats with a lease_ttl lapse sooner. There is no such series while no node is silent."),
+			"How long until the first silent node's presence lapses and other nodes may take its seats. Quick seats move sooner. There is no such series while no node is silent."),
 		ready:     desc("tenure_node_ready", "1 while /ready says yes."),
 		connected: desc("tenure_broker_connected", "1 while the broker answers."),
 		storeStopped: desc("tenure_broker_store_stopped",

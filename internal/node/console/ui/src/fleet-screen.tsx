@@ -98,7 +98,7 @@ function ofNodes(now: number): Need[] {
   return nodes.value.flatMap((n): Need[] => {
     const where = link('timeline', { find: n.id })
     if (n.state === 'LAPSED') return [[n.id, `is dead or cut off from the log. ${byNode.value.has(n.id) ? 'Other nodes are taking its seats.' : 'Its seats run elsewhere; start it again when you can.'}`, where]]
-    if (n.silence) return [[n.id, `has been silent for ${span(now - Date.parse(n.silence.since))}. Unless it answers, its seats move in ${span(Date.parse(n.silence.seatsMoveAt) - now)}.`, where]]
+    if (n.silence) return [[n.id, `has been silent for ${span(now - Date.parse(n.silence.since))}. ${n.seatsHeld === 0 ? 'It holds no seat.' : `Unless it answers, its seats move in ${span(Date.parse(n.silence.seatsMoveAt) - now)}.`}`, where]]
     if (n.state === 'WITHDRAWN') return [[n.id, 'cannot run seats and has given them back. Its log says why.', where]]
     if (n.companyRevision !== null && revision.value !== null && n.companyRevision < revision.value) return [[n.id, `is at revision ${n.companyRevision} of the company; ${revision.value} is in force.`, where]]
     return []

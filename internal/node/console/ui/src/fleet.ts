@@ -179,10 +179,11 @@ const mostOdd = 200 // seats that are read again though nothing tells that they 
 
 /** lookAtNodes reads the nodes again, and the seats that depend on what has changed there. */
 async function lookAtNodes() {
-  const before = new Map(nodes.value.map((n) => [n.id, n.state]))
+  const condition = (n: Node) => `${n.state} ${!!n.silence}` // a silent node has lost its quick seats
+  const before = new Map(nodes.value.map((n) => [n.id, condition(n)]))
   await look()
   if (revision.value !== listed) await list()
-  const changed = nodes.value.filter((n) => before.get(n.id) !== n.state).map((n) => n.id)
+  const changed = nodes.value.filter((n) => before.get(n.id) !== condition(n)).map((n) => n.id)
   const odd = [...seats.value.values()].filter((s) => s.state !== 'HELD' || changed.includes(nodeOf(s.owner)!)).map((s) => s.handle)
   await read(changed.length ? odd : odd.slice(0, mostOdd))
 }
