@@ -11,7 +11,6 @@ import (
 // Nodes of release 0.6.0 state a role's lease_ttl in their claims, renewals and fences.
 func TestATakerJudgesByTheNewestEventsTTL(t *testing.T) {
 	const fleet, short = 45 * time.Second, 6 * time.Second
-	after := func(e events.Event) aggregates.Lease { return aggregates.EvolveLease(aggregates.Lease{}, 7, e) }
 	for _, c := range []struct {
 		newest events.Event
 		ttl    time.Duration
@@ -27,7 +26,7 @@ func TestATakerJudgesByTheNewestEventsTTL(t *testing.T) {
 			claim := aggregates.ClaimLease{
 				Lease: dev, Owner: "taker:00000001", TTL: fleet, Unseen: events.LapsesAfter(c.ttl) - early, Known: true,
 			}
-			if _, err := aggregates.DecideLease(after(c.newest), claim); (err == nil) != (early == 0) {
+			if _, err := aggregates.DecideLease(leaseAfter(c.newest), claim); (err == nil) != (early == 0) {
 				t.Errorf("%v after %+v: %v", claim.Unseen, c.newest, err)
 			}
 		}

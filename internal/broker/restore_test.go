@@ -145,6 +145,7 @@ func TestHourlyMarkersFollowChanges(t *testing.T) {
 		time.Sleep(time.Minute)
 		for range 5 {
 			store.Stream(events.StreamFleet).Append(ctx, events.Write{Subject: "acme.fleet.lease.seat.x.renewal"})
+			store.Stream(events.StreamFleet).Append(ctx, events.Write{Subject: "acme.fleet.lease.pulse.a.renewal"})
 			store.Stream(events.StreamMail).Append(ctx, events.Write{Subject: "acme.agent.x.inbox"})
 			store.Stream(events.StreamCursor).Append(ctx, events.Write{Subject: "acme.cursor.x.inbox"})
 			time.Sleep(broker.MarkEvery)
@@ -152,7 +153,7 @@ func TestHourlyMarkersFollowChanges(t *testing.T) {
 		store.Stream(events.StreamFleet).Append(ctx, events.Write{Subject: "acme.fleet.lease.seat.x.tenure"})
 		time.Sleep(2 * broker.CompletionsStay)
 		// Each stream has what was written, and then its markers.
-		for st, want := range map[events.Stream]uint64{events.StreamFleet: 6 + 2, events.StreamMail: 5 + 5, events.StreamCursor: 1 + 2, events.StreamWork: 1, events.StreamDead: 1} {
+		for st, want := range map[events.Stream]uint64{events.StreamFleet: 11 + 2, events.StreamMail: 5 + 5, events.StreamCursor: 1 + 2, events.StreamWork: 1, events.StreamDead: 1} {
 			if info, _ := store.Stream(st).Info(ctx); info.Messages != want {
 				t.Errorf("%s has %d messages, want %d", st, info.Messages, want)
 			}

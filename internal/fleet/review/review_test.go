@@ -185,6 +185,13 @@ func TestChangesHideCredentials(t *testing.T) {
 	}
 }
 
+func TestAChangedFailoverIsShown(t *testing.T) {
+	changes := review.Compare("me", []byte(shop("failover: patient")), []review.Revision{{Document: []byte(shop(""))}}).Changes
+	if len(changes) != 1 || !strings.HasSuffix(changes[0].Path, "].failover") || *changes[0].After != "patient" {
+		t.Errorf("got %+v", changes)
+	}
+}
+
 func TestShorterRetention(t *testing.T) {
 	before := parse(t, shop("")+"estate: {}\nretention: {turns: 400d}")
 	for retention, warning := range map[string]string{

@@ -74,7 +74,8 @@ func TestTenuresAfterCrash(t *testing.T) {
 
 // TestTenuresUnderAPulse: only the revocation of its own pulse, after that has lapsed, lets a quick tenure be taken early.
 func TestTenuresUnderAPulse(t *testing.T) {
-	dev, pulse := events.SeatLease("dev"), events.PulseLease("a")
+	dev := events.SeatLease("dev")
+	pulse := events.PulseLease("a")
 	held := func(pulse uint64) events.Event {
 		return events.LeaseClaimed{Lease: dev, Epoch: 1, Owner: "a:1", Pulse: pulse}
 	}

@@ -214,3 +214,12 @@ func TestAClaimsOwnTTLInAReplay(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
+
+func TestAPulsesTTLIsNotTakenForTheFleets(t *testing.T) {
+	lines := unchained(histories(t)["killed-node"])
+	const newestClaim = 81 // of reviewer
+	lines[newestClaim] = strings.NewReplacer("seat.reviewer", "pulse.node-1", "seat-claimed", "pulse-claimed", `"ttl_ms":15000`, `"ttl_ms":1500`).Replace(lines[newestClaim])
+	if got := ask(t, serve(t, chained(lines)), `{ fleet { leaseTtl } }`); !strings.Contains(got, "PT15S") {
+		t.Errorf("got %s", got)
+	}
+}

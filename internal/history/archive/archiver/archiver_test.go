@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/history/archive"
@@ -58,6 +59,22 @@ func TestAnIdleFleetWritesHourly(t *testing.T) {
 			<-time.After(30 * time.Minute)
 		}
 		f.expectChapters("")
+	})
+}
+
+func TestAPulsesRenewalsAreNotArchived(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		pulse, err := f.shell.Claim(t.Context(), events.PulseLease("op"), commands.Claim{TTL: events.PulseTTL}, func(uint64) (time.Duration, bool) { return 0, false })
+		f.check(err)
+		f.tick()
+		before := f.seal()
+
+		pulse.TTL = events.PulseTTL
+		f.check(f.shell.Renew(t.Context(), []commands.Tenure{pulse})[0].Err)
+		f.tick()
+		if after := f.seal(); before.Through < pulse.Claimed || after.Number != before.Number {
+			t.Errorf("a renewal has led from %+v to %+v", before, after)
+		}
 	})
 }
 
