@@ -223,17 +223,21 @@ func (h *Host) endPulse(ctx context.Context, lost bool) {
 	t := h.pulse.tenure
 	quick := h.quickTenures()
 	h.pulse.tenure = commands.Tenure{}
-	h.pulse.lost = lost || len(quick) > 0
 	h.mu.Unlock()
 
 	for _, seat := range quick {
 		h.lost(ctx, seat, events.ReasonPulseLost)
 	}
+	released := false
 	if !lost && len(quick) == 0 {
 		releasing, cancel := context.WithTimeout(context.WithoutCancel(ctx), events.PulseTTL)
 		defer cancel()
-		_ = h.deps.Leases.Release(releasing, t, events.ReasonDrain, "")
+		released = h.deps.Leases.Release(releasing, t, events.ReasonDrain, "") == nil
 	}
+
+	h.mu.Lock()
+	h.pulse.lost = !released
+	h.mu.Unlock()
 	poke(h.regain)
 }
 

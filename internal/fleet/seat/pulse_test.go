@@ -404,7 +404,10 @@ func TestAPulseIsRevokedAlsoIfItsRenewalsAreNotHeard(t *testing.T) {
 
 func TestATeardownEndsTheWaitForThePulse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, b, c := pulsing(t, nil)
+		f, a, b, c := pulsing(t, withDown(func(n *seattest.Node, handle string) error {
+			_ = n.Host.Fence(handle, 1) // as an inbox waits for its turn
+			return nil
+		}))
 		cutOff(true, a, b, c)
 		f.Advance(2 * time.Second)
 		waiting := fence(c, "quick-c")
