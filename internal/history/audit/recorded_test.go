@@ -17,10 +17,13 @@ import (
 )
 
 // shopHistory is written by test/sim/recorder.
-const shopHistory = "../../../testdata/histories/shop.jsonl"
+const (
+	shopHistory   = "../../../testdata/histories/shop.jsonl"
+	silentHistory = "../../../testdata/histories/silent-node.jsonl"
+)
 
-// TestRecordedHistories compares the reports on all recorded histories with their golden files. All but the shop's were
-// written by earlier releases.
+// TestRecordedHistories compares the reports on all recorded histories with their golden files. All but the shop's and the
+// silent node's were written by earlier releases.
 func TestRecordedHistories(t *testing.T) {
 	for _, path := range must(filepath.Glob("../../../testdata/histories/*.jsonl")) {
 		r := must(audit.Check(bytes.NewReader(must(os.ReadFile(path)))))
@@ -45,8 +48,10 @@ type recording struct {
 	messages []events.Message
 }
 
-func readShop(t *testing.T) recording {
-	in := must(audit.NewReader(bytes.NewReader(must(os.ReadFile(shopHistory)))))
+func readShop(t *testing.T) recording { return readRecording(t, shopHistory) }
+
+func readRecording(t *testing.T, path string) recording {
+	in := must(audit.NewReader(bytes.NewReader(must(os.ReadFile(path)))))
 	r := recording{subjects: must(events.NewSubjects(in.Header().Prefix))}
 	for {
 		entry, err := in.Next()
@@ -77,14 +82,14 @@ func (r recording) check(gone func(events.Message) bool) audit.Report {
 
 func typeOf(m events.Message) string { return m.Header.Get(events.HeaderType) }
 
-func TestShopHistoryHasEveryEvent(t *testing.T) {
+func TestRecordingsHaveEveryEvent(t *testing.T) {
 	has := map[string]bool{}
-	for _, m := range readShop(t).messages {
+	for _, m := range slices.Concat(readShop(t).messages, readRecording(t, silentHistory).messages) {
 		has[typeOf(m)] = true
 	}
 	for _, name := range events.Names() {
 		if !has[name] {
-			t.Errorf("%s has no %s: make it happen in test/sim/recorder, and record again", shopHistory, name)
+			t.Errorf("no recording has %s: make it happen in test/sim/recorder, and record again", name)
 		}
 	}
 }

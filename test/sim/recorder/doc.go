@@ -1,4 +1,4 @@
-// Package recorder has only a test, which records testdata/histories/shop.jsonl and the live answers beside it:
+// Package recorder has only tests, which record shop.jsonl and silent-node.jsonl in testdata/histories, and the live answers beside them:
 //
 //	TENURE_RECORD=1 go test -count=1 ./test/sim/recorder && make golden
 //

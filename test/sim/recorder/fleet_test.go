@@ -46,6 +46,7 @@ type fleet struct {
 	embeddings *llm.Embeddings // of nodes that start from now on
 	archive    archiver.Target // likewise
 	evidence   objectstest.Memory
+	listen     string // stream.listen; with one, the nodes have pulses
 }
 
 type member struct {
@@ -67,6 +68,7 @@ func (f *fleet) start(ids ...string) {
 			g.Chat, g.Embeddings, g.SlackTransport, g.EmailDial = f.model.Chat("scripted"), f.embeddings, f.slack, f.provider.Dial
 			g.SandboxMachine = &f.sandboxes // from which holders read the steps of launches
 			g.Archive = f.archive
+			g.Config.Stream.Listen = f.listen
 			g.WitnessDigest = events.WitnessDigest(secretOf(twin))
 			g.Metrics = metrics.New("")
 			g.Integrate = func(context.Context, string, uint64, uint64) ([]events.PassFinding, error) { return nil, nil }

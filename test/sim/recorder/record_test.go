@@ -18,14 +18,11 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
-	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/history/archive/archiver"
 	"github.com/seat-tenure/tenure/internal/history/archive/archivetest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
-	"github.com/seat-tenure/tenure/test/replaytest"
 )
 
 // More roles than the example has, for what it would never do. Nobody runs archive.
@@ -55,14 +52,7 @@ func TestRecordTheShop(t *testing.T) {
 		for _, act := range []func(){f.syncHelp, f.refundThroughAKill, f.serveCustomers, f.stepIn, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.loseANode, f.removeANode, f.leaveTaken, f.leaveWorkOpen} {
 			act()
 		}
-		asked := f.other(nil)
-		history, answers, err := replaytest.Record(func(query string) ([]byte, error) { return asked.ask("ops", query) }, func() ([]byte, error) {
-			all := append(streams.Exported(level.Max), events.StreamVectors)
-			return asked.call("ops", "GET /events?stream="+strings.Join(streams.Strings(all), "&stream="), "")
-		})
-		f.must(err)
-		f.must(os.WriteFile("../../../testdata/histories/shop.jsonl", history, 0o644))
-		f.must(os.WriteFile("../../../testdata/histories/shop.answers.json", answers, 0o644))
+		f.save("shop")
 	})
 }
 
