@@ -215,8 +215,6 @@ func (s seatResolver) Silence(ctx context.Context, seat *model.Seat) (*model.Sil
 	switch {
 	case silence == nil, known.revoked[seat.Holder.NodeID()].Frees(seat.Pulse):
 		return nil, nil
-	case seat.Pulse != 0:
-		silence.SeatsMoveAt = silence.Since.Add(events.LapsesAfter(events.PulseTTL))
 	case seat.LeaseTTL > 0 && seat.LeaseTTL < s.deps.LeaseTTL: // claimed by release 0.6.0
 		silence.SeatsMoveAt = silence.Since.Add(events.LapsesAfter(seat.LeaseTTL))
 	}

@@ -35,7 +35,7 @@ stream:
 
 coordination:
   type: embedded-kv      # leases ride the stream that all nodes share
-  lease_ttl_seconds: 15  # the shortest on a replicated stream: how long a lost machine's seats are dark
+  lease_ttl_seconds: 15  # the shortest on a replicated stream: how long a lost machine's patient seats are dark
 
 api:
   listen: 127.0.0.1:8431

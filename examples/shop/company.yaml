@@ -82,7 +82,7 @@ roles:
           details out of tasks, pages and files, which every conversation can read.
     prompt_editors: [ada] # she can rehearse and change this prompt in the console
     concurrency: 50 # conversations at once
-    lease_ttl: 6s # customers wait, so another node takes over quickly
+    lease_ttl: 6s # customers wait, so a planned move waits at most this long for a turn
     price: &price {input: 2, cached: 0.2, output: 10} # your model's dollars per million tokens
     budget: {turns: {day: 300}}
     allowance: {jobs: 5} # how many approvals, questions and escalations of one customer or IP address can wait for ada

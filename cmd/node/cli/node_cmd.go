@@ -31,8 +31,8 @@ func (c *cli) nodeListCommand() *cobra.Command {
 		Long: `Lists the nodes of the fleet. Nodes that were stopped are left out; a node that died is
 listed as LAPSED until it is started again or removed. UNKNOWN means that the node that you
 ask cannot tell yet. A node is called silent if its pulse is revoked, or if it has not
-renewed its leases for a heartbeat. Its quick seats move at once. The state says when its
-other seats will move, unless it renews.`,
+renewed its leases for a heartbeat. Its quick seats move once its pulse is revoked. The state
+says when its other seats will move, unless it renews.`,
 		Example: "  tenure node ls\n  tenure node ls -o jsonl | jq -r 'select(.state==\"LAPSED\").id'",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

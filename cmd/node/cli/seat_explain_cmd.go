@@ -36,7 +36,7 @@ answers as if those nodes had left. The command changes nothing.
 
 The verdicts: placed; surplus (its holder has more seats than its share, and releases this
 one); leaving (its holder is cordoned, draining or withdrawn); misplaced (its holder does
-not match its placement); waiting (its holder is gone, its lease not yet over); unproven
+not match its placement); waiting (its holder is gone or silent, its lease not yet over); unproven
 (its teardown keeps failing); free; unplaceable (no node may run it); removed (the company
 has no such seat); unknown. The turns of a seat that is placed may still fail: its last
 error says why. docs/conformance.md has the rules behind a verdict, by their ids.

@@ -115,9 +115,6 @@ func (r *Runner) Request(ctx context.Context, handle string, epoch uint64, to ev
 	defer cancel()
 	s, err := r.Steps.Handoff(ctx, handle, func(_ sagas.Handoff, l aggregates.Lease) sagas.HandoffCommand {
 		patience := sagas.DefaultPatience(r.TTL, turn)
-		if l.Pulse != 0 { // a target that freezes must not keep the seat dark for longer than a holder that does
-			patience.Claim = sagas.DefaultPatience(events.PulseTTL, turn).Claim
-		}
 		return sagas.RequestHandoff{Handle: handle, From: r.Self, To: to, Reason: reason, By: by, Patience: patience, Epoch: epoch, Lease: l}
 	})
 	if err == nil {

@@ -25,12 +25,10 @@ const (
 	roundBeats = 2
 )
 
-// heart renews the presence and the seats in rounds.
-type heart struct{ *Host }
-
-// run renews until ctx ends. A round is due so long after the one before
+// heartbeats renews the presence and the seats in rounds until ctx ends.
+// A round is due so long after the one before
 // was begun, not ended: slow answers must not make a holder stale (A4).
-func (h heart) run(ctx context.Context) {
+func (h *Host) heartbeats(ctx context.Context) {
 	duty := h.deps.Watchdog.Watch("heartbeat")
 	defer duty.Done()
 	last, pause := time.Now(), earliestBeat
@@ -53,11 +51,11 @@ func (h heart) run(ctx context.Context) {
 }
 
 // part is a part of a heartbeat.
-func (h heart) part(of float64) time.Duration { return time.Duration(of * float64(h.cfg.Heartbeat())) }
+func (h *Host) part(of float64) time.Duration { return time.Duration(of * float64(h.cfg.Heartbeat())) }
 
 // beat renews everything in one round and says whether all of
 // it was answered.
-func (h heart) beat(ctx context.Context) bool {
+func (h *Host) beat(ctx context.Context) bool {
 	ts := h.renewable()
 	if len(ts) == 0 {
 		return true
@@ -96,7 +94,7 @@ func (h heart) beat(ctx context.Context) bool {
 // renewable lists the tenures of this node's presence and of every seat it has
 // the lease of and has not let go. Among them are seats whose bought time is over: until
 // their teardown is proven, their programs may run, and no other node may take them (H6).
-func (h heart) renewable() []commands.Tenure {
+func (h *Host) renewable() []commands.Tenure {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	ts := make([]commands.Tenure, 0, len(h.held)+1)
@@ -115,7 +113,7 @@ func (h heart) renewable() []commands.Tenure {
 // the time it is still good for. Not among them are seats that were torn down,
 // and undead ones: those are renewed for as long as the log lets them (H6). The
 // caller holds h.mu.
-func (h heart) expiring(fn func(t commands.Tenure, left time.Duration)) {
+func (h *Host) expiring(fn func(t commands.Tenure, left time.Duration)) {
 	now := h.deps.Now()
 	if t, left, has := h.presence.current(); has {
 		fn(t, left)
@@ -129,7 +127,7 @@ func (h heart) expiring(fn func(t commands.Tenure, left time.Duration)) {
 
 // untilExpiry is how long the first of this node's tenures is still good for: a
 // heartbeat neither sleeps nor waits for an answer past it.
-func (h heart) untilExpiry() time.Duration {
+func (h *Host) untilExpiry() time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	first := h.cfg.TTL
@@ -138,7 +136,7 @@ func (h heart) untilExpiry() time.Duration {
 }
 
 // expire gives up what had no good renewal for a whole TTL (A3).
-func (h heart) expire(ctx context.Context) {
+func (h *Host) expire(ctx context.Context) {
 	var over []commands.Tenure
 	h.mu.Lock()
 	h.expiring(func(t commands.Tenure, left time.Duration) {

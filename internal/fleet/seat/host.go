@@ -250,7 +250,7 @@ func (h *Host) Run(ctx context.Context) error {
 	beating, stop := context.WithCancel(context.WithoutCancel(ctx))
 	h.life = beating // before this node holds a seat
 	var beats sync.WaitGroup
-	beats.Go(func() { heart{h}.run(beating) })
+	beats.Go(func() { h.heartbeats(beating) })
 	beats.Go(func() { h.handoffs.Run(beating) })
 	(&sweeper{Host: h, batch: h.cfg.Limits.batch()}).run(ctx)
 	leaving, cancel := context.WithTimeout(beating, leaveTimeout)

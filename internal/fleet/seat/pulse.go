@@ -111,6 +111,10 @@ func (w *sweeper) ensurePulse(ctx context.Context, seats []placement.Seat) bool 
 		if !errors.As(err, new(*aggregates.HeldError)) { // one of a predecessor, or of a claim without an answer, soon lapses
 			w.log.Warn(logSweepFailed, "what", "claim the pulse", keyErr, err)
 		}
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.pulse.lost = true // the claim may be stored, and then be revoked
+
 		return false
 	}
 

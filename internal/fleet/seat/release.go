@@ -168,7 +168,7 @@ func (h *Host) gone(handle string) {
 
 // retry takes up teardowns, releases and reports of established seats that did not succeed (H6). Each
 // runs on its own, so that a part that hangs holds up no heartbeat.
-func (h heart) retry(ctx context.Context) {
+func (h *Host) retry(ctx context.Context) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for handle, s := range h.held {
