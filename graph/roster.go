@@ -60,9 +60,9 @@ func (r *reading) readRoster() (roster, error) {
 			known.nodes = append(known.nodes, n)
 		}
 		if n.Silent() && r.liveness(n.Holder.Owner) == events.Live {
-			// Until the host counts the node as silent, its leases are at most about a heartbeat old.
-			lapses := cmp.Or(known.silent[n.Holder.Owner].Lapses, r.deps.LeaseTTL-r.deps.LeaseTTL/heartbeatsPerTTL)
-			known.silent[n.Holder.Owner] = events.Silence{For: r.deps.Now().Sub(n.Revoked.Heard), Lapses: lapses}
+			// Until the host counts the node as silent, all that is known is that it has renewed no lease since.
+			silent := r.deps.Now().Sub(n.Revoked.Heard)
+			known.silent[n.Holder.Owner] = events.Silence{For: silent, Lapses: cmp.Or(known.silent[n.Holder.Owner].Lapses, max(r.deps.LeaseTTL-silent, 0))}
 		}
 	}
 	return known, nil

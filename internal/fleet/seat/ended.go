@@ -61,7 +61,7 @@ func (h *Host) hearEnd(r events.Recorded) {
 	case events.PulseRevoked:
 		h.lastEnd.Store(&projections.ProcessEnd{Position: r.Seq})
 		if r.Meta.Source == h.deps.Self {
-			h.log.Warn(logPulseRevoked, keyOwner, e.Owner, "silent_for", e.Unseen.Duration(), "do", "see whether that node runs and reaches the others; its quick seats move now")
+			h.log.Warn(logPulseRevoked, keyOwner, e.Owner, "silent_for", e.Unseen.Duration(), "do", "see whether that node runs and reaches the others; any quick seats that it has move now")
 		}
 		poke(h.regain)
 	case events.LeaseClaimed:
