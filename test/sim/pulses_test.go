@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -16,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/test/sim"
 )
@@ -25,6 +27,14 @@ const failoverWithin = 2500 * time.Millisecond
 
 // withPulse lets a node expect peers, without which it keeps no pulse. Nothing listens on the address.
 func withPulse(g *node.Given) { g.Config.Stream.Listen = "127.0.0.1:0" }
+
+// withCompany gives a node its company. It keeps a pulse only if a role asks to be quick, since pulses cost time to simulate.
+func withCompany(g *node.Given, document string, first bool) {
+	g.Company = &roster.Document{Name: "company.yaml", Text: []byte(document), First: first}
+	if strings.Contains(document, "failover: quick") {
+		withPulse(g)
+	}
+}
 
 // hasPulses reports whether the fleet has reached the feature level of pulses.
 func (w *world) hasPulses() bool {

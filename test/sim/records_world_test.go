@@ -23,7 +23,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 	"github.com/seat-tenure/tenure/internal/node"
@@ -83,7 +82,7 @@ func inShop(t *testing.T, api llm.API, ids, top, keys string, script func(modelt
 
 func (s *shopFleet) open(id string) {
 	n := nodetest.Start(s.t.Context(), s.Fleet, id, func(n *nodetest.Node, g *node.Given) {
-		g.Company = &roster.Document{Name: "company.yaml", Text: []byte(s.document), First: true}
+		withCompany(g, s.document, true)
 		g.Chat = s.endpoint.Chat("m")
 		g.Chat.Client.Transport = endpointOf{s, n}
 		g.ServiceDial = func(ctx context.Context, _, _ string) (net.Conn, error) { return s.service.Load().dial(ctx) }

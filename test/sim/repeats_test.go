@@ -295,6 +295,9 @@ func TestSeedsRepeatNoCall(t *testing.T) {
 				c.texts = strings.HasSuffix(name, "texts")
 				c.stamps = strings.Contains(name, " with ")
 				keys := ", runner: " + runs + ", supervisor: ada, learning: {by: none}"
+				if n%2 == 0 {
+					keys += ", failover: quick"
+				}
 				inShop(t, protocols[n%3], "bc", "", keys, c.think, func(t *testing.T, s *shopFleet) {
 					c.shopFleet = s
 					s.careless.Store(c)

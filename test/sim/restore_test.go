@@ -20,7 +20,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/history/archive"
 	"github.com/seat-tenure/tenure/internal/history/archive/archiver"
@@ -139,11 +138,15 @@ func (w *restoring) start() {
 	if !w.keeps() {
 		kept = "archive: {}\n"
 	}
+	document := restoredCompany + kept
+	if w.seed%3 == 0 {
+		document = strings.ReplaceAll(document, "approve:", "failover: quick, approve:")
+	}
 
 	for _, id := range []string{"a", "b"} {
 		w.nodes = append(w.nodes, nodetest.Start(w.t.Context(), w.f, id, func(_ *nodetest.Node, g *node.Given) {
 			g.Config.Node.Roles = append(g.Config.Node.Roles, "data")
-			g.Company = &roster.Document{Name: "company.yaml", Text: []byte(restoredCompany + kept)}
+			withCompany(g, document, false)
 			g.Tools = []tool.Tool{w.shopTool("shop__order"), w.shopTool("shop__refund")}
 			g.Runner = func(company.Role) runner.Runner { return w }
 		}))

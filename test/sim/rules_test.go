@@ -111,7 +111,7 @@ func TestSeedsKeepATotal(t *testing.T) {
 				}}
 				s.tools = s.shop
 				if n%2 == 0 {
-					s.document += "    lease_ttl: 6s\n"
+					s.document += "    failover: quick\n    lease_ttl: 6s\n"
 				}
 				defer func() {
 					for _, n := range s.all {

@@ -18,7 +18,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
-	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
@@ -90,7 +89,7 @@ func spend(t *testing.T, ids, document string, model func(modelRequest) string, 
 
 func (s *spenders) boot(id string) {
 	n := nodetest.Start(s.t.Context(), s.Fleet, id, func(n *nodetest.Node, g *node.Given) {
-		g.Company = &roster.Document{Name: "company.yaml", Text: []byte(s.document), First: true}
+		withCompany(g, s.document, true)
 		g.Chat = &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: modelOf{s, n}}}}
 		if s.tools != nil {
 			g.Tools = s.tools(n)
