@@ -29,15 +29,9 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 	case events.CompanyApplied:
 		j.applied(e)
 	case events.LeaseRenewed:
-		if t := j.tenureOf(e.Lease, e.Epoch); t != nil {
-			t.extended = append(t.extended, at)
-		}
+		j.renewed(e, at)
 	case events.LeaseReleased:
 		j.released(e, at)
-	case events.LeaseFenced:
-		if t := j.tenureOf(e.Lease, e.Epoch); t != nil {
-			t.fenced = true
-		}
 	case events.TurnCompleted:
 		l := letter{e.Handle, e.EventID}
 		if _, twice := j.done[l]; twice {
@@ -119,6 +113,12 @@ func (j *Judge) claimed(e events.LeaseClaimed, at time.Time) {
 	}
 	j.tally.Tenures++
 	j.seats[e.Lease.ID] = append(all, &tenure{epoch: e.Epoch, owner: e.Owner, ttl: ttl, claimed: at, pulse: j.namedPulse(e, at)})
+}
+
+func (j *Judge) renewed(e events.LeaseRenewed, at time.Time) {
+	if t := j.tenureOf(e.Lease, e.Epoch); t != nil {
+		t.extended = append(t.extended, at)
+	}
 }
 
 func (j *Judge) released(e events.LeaseReleased, at time.Time) {

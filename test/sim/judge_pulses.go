@@ -73,7 +73,7 @@ func (j *Judge) pulseOf(node string, epoch uint64) *pulse {
 	return nil
 }
 
-// pulsed takes in an event of a pulse, and ignores all others.
+// pulsed takes in an event of a pulse, or a fence, which no revocation lifts. It ignores all others.
 func (j *Judge) pulsed(event events.Event, at time.Time) {
 	switch e := event.(type) {
 	case events.LeaseClaimed:
@@ -87,6 +87,10 @@ func (j *Judge) pulsed(event events.Event, at time.Time) {
 	case events.LeaseReleased:
 		if p := j.pulseInForce(e.Lease, e.Epoch, at); p != nil {
 			p.ended = at
+		}
+	case events.LeaseFenced:
+		if t := j.tenureOf(e.Lease, e.Epoch); t != nil {
+			t.fenced = true
 		}
 	case events.PulseRevoked:
 		if p := j.pulseInForce(e.Lease, e.Epoch, at); p != nil {

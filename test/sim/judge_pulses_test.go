@@ -54,7 +54,7 @@ func TestJudgeOfPulses(t *testing.T) {
 			story.tell(c)
 
 			found := c.Look()
-			if (len(found) == 0) != (story.want == "") || len(found) > 0 && !strings.Contains(found[0], story.want) {
+			if (len(found) == 0) != (story.want == "") || (len(found) > 0 && !strings.Contains(found[0], story.want)) {
 				t.Errorf("it found %q, want %q", found, story.want)
 			}
 		})

@@ -33,7 +33,8 @@ func (d drawing) pulses(s Script) (steps []Step) {
 	}
 
 	for range 4 {
-		at, seat := d.ms(10_000, int(s.For/time.Millisecond)), d.one(quick...)
+		at := d.ms(10_000, int(s.For/time.Millisecond))
+		seat := d.one(quick...)
 		steps = append(steps, Step{At: at - d.ms(1, 600), Do: Burst, Seat: seat, Times: 2 + d.r.IntN(4)})
 		steps = append(steps, d.silence(at, seat)...)
 	}
@@ -52,12 +53,11 @@ func (d drawing) silence(at time.Duration, seat string) []Step {
 	case 0:
 		return []Step{{At: at, Do: Blackout, For: d.ms(1000, 20_000)}}
 	case 1:
-		s.Do, s.Stream, s.Times = Late, Pulses, 1+d.r.IntN(30)
+		s = Step{At: at, Do: Late, Seat: seat, Stream: Pulses, Times: 1 + d.r.IntN(30), For: s.For}
 	case 2:
 		s = Step{At: at, Do: Lose, Seat: seat, Stream: Pulses, How: d.one("answer", "write"), Times: 1 + d.r.IntN(30)}
 	case 3:
-		s.Do, s.How, s.Times = Slow, d.one("", "answer"), 2+d.r.IntN(10)
-		s.For /= 4
+		s = Step{At: at, Do: Slow, Seat: seat, How: d.one("", "answer"), Times: 2 + d.r.IntN(10), For: s.For / 4}
 	case 4:
 		s.Do = Stop
 	default:
@@ -66,7 +66,7 @@ func (d drawing) silence(at time.Duration, seat string) []Step {
 
 	revoker := Step{At: at, Do: Late, Node: d.node(), Stream: Revocations, Times: 1 + d.r.IntN(3), For: d.ms(1, 6000)}
 	if d.r.IntN(2) == 0 {
-		revoker.Do, revoker.How, revoker.For = Lose, d.one("answer", "write"), 0
+		revoker = Step{At: at, Do: Lose, Node: revoker.Node, Stream: Revocations, How: d.one("answer", "write"), Times: revoker.Times}
 	}
 
 	return []Step{s, revoker}

@@ -58,7 +58,7 @@ func (w *world) failoverKeys(seat string) (keys string) {
 // quick reports whether the seat's next tenure is to name a pulse.
 func (w *world) quick(seat string) bool {
 	s := w.failovers[seat]
-	return (s.How == "quick" || s.How == "" && s.For != 0) && w.hasPulses()
+	return (s.How == "quick" || (s.How == "" && s.For != 0)) && w.hasPulses()
 }
 
 // writesTo returns the writes that a step means by its stream.
