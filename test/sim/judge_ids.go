@@ -13,14 +13,15 @@ func (j *Judge) parkedForID(e events.MailParked) {
 }
 
 // checkOwnIDs checks that a turn has no mail whose id belongs to another conversation. An id is free again once its
-// first mail is dropped or erased.
+// first mail is dropped or erased, or settled without a record in the ledger.
 func (j *Judge) checkOwnIDs(d Deed) {
 	for _, seq := range d.Seqs {
 		l := j.mails[seq]
 		first := j.takings.first[l]
 		_, dropped := j.drops[first]
+		free := dropped || j.erased.has(l) || j.excused[Unwritten+" "+l.seat+" "+l.id]
 
-		if j.contested[seq] && !dropped && !j.erased.has(l) {
+		if j.contested[seq] && !free {
 			j.fault("%v, and the id %s belongs to mail %d of conversation %q", d, l.id, first, j.takings.in[l])
 		}
 	}
