@@ -93,7 +93,7 @@ func TestARevokedPulseShowsAtOnce(t *testing.T) {
 func TestASilenceEndsWithThePresence(t *testing.T) {
 	w := pulsing(t)
 	w.quiet = map[events.Incarnation]events.Silence{nodeC: {For: 40 * time.Second, Lapses: 5 * time.Second}}
-	w.answers(t, 50*time.Second, map[string]string{`seat(handle: "ada") { silence { seatsMoveAt } }`: "03:04:55Z"})
+	w.answers(t, 50*time.Second, map[string]string{`seat(handle: "ada") { silence { seatsMoveAt } }`: "03:05:00Z"})
 
 	w.revoke(t, 1)
 	w.answers(t, 50*time.Second, map[string]string{silenceOfC: silentSince + `"2030-01-02T03:05:00Z"}`})

@@ -31,6 +31,9 @@ const (
 	// vacantStep is the first step for a group that has no leader, rather than a silent one. An election or a handover is
 	// under way then, and should not be disturbed.
 	vacantStep = 2
+	// returnRounds is how long that does not hold after a server was away. Its timers have run out meanwhile, so it deposes
+	// leaders, mostly without being able to win.
+	returnRounds = 30
 )
 
 // pauses are the rounds before a campaign. Each new term takes the next step, so that an election among slow disks gets to its
@@ -71,6 +74,7 @@ type Group struct {
 // A View is what a server sees at one moment.
 type View struct {
 	NewRound bool
+	Thawed   bool            // this server has stood still since the last view
 	Stands   bool            // this server may campaign
 	Links    map[string]Link // by server
 	Groups   []Group
@@ -88,10 +92,11 @@ type Plan struct {
 type Watch struct {
 	Self string
 
-	links   map[string]Link
-	peers   map[string]peer // all that it has met
-	orphans map[string]orphan
-	led     map[string]uint64 // the term of each group that Self leads
+	links     map[string]Link
+	peers     map[string]peer // all that it has met
+	orphans   map[string]orphan
+	led       map[string]uint64 // the term of each group that Self leads
+	returning int               // what is left of returnRounds
 }
 
 type peer struct {
@@ -170,6 +175,12 @@ func (w *Watch) listen(v View) {
 		w.peers = map[string]peer{}
 	}
 
+	if v.Thawed {
+		w.returning = returnRounds
+	} else if v.NewRound {
+		w.returning = max(w.returning-1, 0)
+	}
+
 	for id, link := range v.Links {
 		p := w.peers[id]
 		if v.NewRound {
@@ -179,6 +190,9 @@ func (w *Watch) listen(v View) {
 		before := w.links[id]
 		isNew := link.Run != before.Run
 		if isNew || link.Received > before.Received {
+			if p.quiet > silentRounds && link.Run == p.greeted {
+				w.returning = returnRounds
+			}
 			p.quiet = 0
 		}
 		if isNew || p.age > silentRounds {
@@ -202,7 +216,7 @@ func (w *Watch) follow(g Group, v View) orphan {
 	o, known := w.orphans[g.Name]
 	fresh := orphan{Claim: Claim{Term: g.Term, Index: g.Index}}
 	switch {
-	case !known && g.Leader == "":
+	case !known && g.Leader == "" && w.returning == 0:
 		o = fresh
 		o.step = vacantStep
 	case !known:

@@ -25,6 +25,7 @@ type server struct {
 	stands    bool
 	old       bool // it sends no hello
 	frozen    bool
+	thawed    bool // since its last view
 	campaigns int
 	holds     bool
 	won       int
@@ -80,7 +81,8 @@ func (c *cluster) look(id string, newRound bool) {
 		}
 	}
 
-	plan := s.watch.Look(election.View{NewRound: newRound, Stands: s.stands, Links: links, Groups: []election.Group{s.group}})
+	plan := s.watch.Look(election.View{NewRound: newRound, Thawed: s.thawed, Stands: s.stands, Links: links, Groups: []election.Group{s.group}})
+	s.thawed = false
 	s.campaigns += len(plan.Campaign)
 	s.won += plan.Won
 	s.holds = len(plan.Hold) > 0
@@ -302,4 +304,35 @@ func TestOneServerWithTheLongestLogReplacesALostLeader(t *testing.T) {
 
 		return nil
 	})
+}
+
+func TestAVacancyIsFilledAtOnceOnlyAfterAReturn(t *testing.T) {
+	for name, test := range map[string]struct {
+		longest     string
+		frozen, ago int // rounds
+		want        string
+	}{
+		"a handover":                 {"a", 0, 0, ""},
+		"a return":                   {"a", 50, 0, "a"},
+		"a return of the best":       {"c", 50, 0, "c"},
+		"a handover long after that": {"a", 50, 40, ""},
+	} {
+		c := newCluster(3)
+		c.run(3)
+		c.servers["c"].frozen = true
+		c.run(test.frozen)
+		c.servers["c"].frozen = false
+		c.servers["c"].thawed = test.frozen > 0
+		c.run(1 + test.ago)
+
+		c.servers[test.longest].group.Index++
+		for _, s := range c.servers {
+			s.group.Leader = ""
+			s.group.Term++
+		}
+		c.run(3)
+		if got := c.those(func(s *server) bool { return s.campaigns > 0 }); got != test.want {
+			t.Errorf("%s: %q campaigned, want %q", name, got, test.want)
+		}
+	}
 }

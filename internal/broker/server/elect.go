@@ -23,6 +23,8 @@ const (
 	hellosWaiting = 4096
 	// A timer that is held starts anew with up to twice this time. That lets all routes come back before it fires.
 	holdFor = 5 * time.Second
+	// After so long without a view, the election timers may have run out although their leaders are well.
+	thawedAfter = 2 * time.Second
 )
 
 // AllowCampaigns lets the server call elections early, whenever allowed returns true. That is safe only once no client of the
@@ -31,11 +33,12 @@ func (s *Server) AllowCampaigns(allowed func() bool) { s.mayCampaign.Store(&allo
 
 // An elector carries out the decisions of package election, and reports a link that comes and goes.
 type elector struct {
-	s     *Server
-	nc    *nats.Conn
-	watch election.Watch
-	link  vitals.Link
-	blind bool // NATS has changed, and keeps its own timers
+	s      *Server
+	nc     *nats.Conn
+	watch  election.Watch
+	link   vitals.Link
+	looked time.Time
+	blind  bool // NATS has changed, and keeps its own timers
 }
 
 // startElector runs an elector until stop. It must last as long as the server, and not only as its node's loops: those begin once
@@ -128,7 +131,8 @@ func (e *elector) take(m *nats.Msg) (claimed bool) {
 }
 
 func (e *elector) look(newRound bool) {
-	view := election.View{NewRound: newRound}
+	view := election.View{NewRound: newRound, Thawed: !e.looked.IsZero() && time.Since(e.looked) > thawedAfter}
+	defer func() { e.looked = time.Now() }()
 	if allowed := e.s.mayCampaign.Load(); allowed != nil {
 		view.Stands = (*allowed)() && e.s.Unfit(e.s.Name()) == ""
 	}
