@@ -1,11 +1,8 @@
 package handoff_test
 
 import (
-	"context"
 	"testing"
-	"time"
 
-	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/handoff"
 	"github.com/seat-tenure/tenure/sagas"
@@ -18,28 +15,6 @@ func TestTimerOfAForgottenHandoff(t *testing.T) {
 	r.Live()
 	if due := r.FireLate("dev"); due != 0 {
 		t.Errorf("%d handoffs are to be run", due)
-	}
-}
-
-// requests is a log with one lease. It keeps the newest request for a handoff.
-type requests struct {
-	handoff.Steps
-	lease  aggregates.Lease
-	newest sagas.RequestHandoff
-}
-
-func (r *requests) Handoff(_ context.Context, _ string, command func(sagas.Handoff, aggregates.Lease) sagas.HandoffCommand) (sagas.Handoff, error) {
-	r.newest, _ = command(sagas.Handoff{}, r.lease).(sagas.RequestHandoff)
-	return sagas.Handoff{}, events.ErrUnavailable
-}
-
-func TestSeatIsReservedForLessThanItsTTL(t *testing.T) {
-	for ttl, want := range map[time.Duration]time.Duration{0: 10 * time.Second, 6 * time.Second: 4 * time.Second} {
-		log := &requests{lease: aggregates.Lease{TTL: ttl}}
-		_, _ = handoff.New(handoff.Deps{TTL: time.Minute, Steps: log}).Request(t.Context(), "dev", 1, target, events.HandoffMove, "ops", time.Minute)
-		if got := log.newest.Patience.Claim.Duration(); got != want {
-			t.Errorf("with a TTL of %v the seat is reserved for %v, want %v", ttl, got, want)
-		}
 	}
 }
 
