@@ -42,9 +42,9 @@ func (s scenario) String() string {
 
 // goals are in seconds, by the end of a figure's name.
 var goals = map[string]float64{
-	"tenure/node/lost-worst": 8, "tenure/node/healthy-worst": 3.5,
-	"tenure/server/lost": 10, "tenure/server/lost-worst": 16, "tenure/server/healthy-worst": 10,
-	"tenure/gathered/lost": 10, "tenure/gathered/lost-worst": 16, "tenure/gathered/healthy-worst": 10,
+	"tenure/node/lost": 2, "tenure/node/healthy": 1,
+	"tenure/server/lost": 2, "tenure/server/healthy": 1,
+	"tenure/gathered/lost": 2, "tenure/gathered/healthy": 1,
 }
 
 func main() {

@@ -17,9 +17,9 @@ import (
 
 const desks = `company: {name: Desks}
 roles:
-  - {handle: north, runner: {echo: {}}}
-  - {handle: south, runner: {echo: {}}}
-  - {handle: west, runner: {echo: {}}}
+  - {handle: ops, runner: {echo: {}}}
+  - {handle: sales, runner: {echo: {}}}
+  - {handle: billing, runner: {echo: {}}}
 `
 
 // TestRecordASilentNode has a history of its own, because pulses would bury the shop's under their renewals.
@@ -37,11 +37,11 @@ func TestRecordASilentNode(t *testing.T) {
 		f.must(err)
 		f.Advance(6 * time.Second)
 
-		silent := f.holder("north")
+		silent := f.holder("ops")
 		silent.Conn.Faults.CutOff(true)
 		f.Advance(3 * time.Second)
 		silent.Conn.Faults.CutOff(false)
-		f.send("north", "parcel-1", "parcel", "Where is my parcel?")
+		f.send("ops", "parcel-1", "parcel", "Where is my parcel?")
 		f.Advance(3 * time.Second)
 
 		leaving := f.other(silent)
