@@ -122,7 +122,7 @@ func (w *sweeper) ensurePulse(ctx context.Context, seats []placement.Seat) bool 
 	w.pulse.tenure, w.pulse.lost = t, false
 	w.pulse.claimed(sent, w.deps.Now(), c.TTL)
 	w.mu.Unlock()
-	w.work.Go(func() { w.keepPulse(w.life) }) //nolint:contextcheck // the pulse outlasts the sweeps
+	w.work.Go(func() { w.keepPulse(w.life) }) // the pulse outlasts the sweeps
 
 	return true
 }
