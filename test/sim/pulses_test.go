@@ -129,6 +129,7 @@ func (p *process) serverTool() tool.Tool {
 		if err != nil {
 			return nil, &tool.UnheardError{Err: err} // as package toolserver has it
 		}
+
 		return json.RawMessage(`"ordered"`), nil
 	})
 }
