@@ -92,6 +92,39 @@ class Conformance(unittest.TestCase):
             self.assertEqual(p.read(), {"type": "done", "reply": []})
             p.end()
 
+    def test_a_step_runs_only_if_the_record_lacks_its_value(self) -> None:
+        with self.peer() as p:
+            for value in ({"n": 1}, None):
+                p.turn("A", ["step", "ticket", value], ["step", "ticket", "new"])
+                p.answer(lookup := p.read(), {})
+                self.assertEqual((lookup["tool"], lookup["args"]), ("step", {"name": "ticket"}))
+                self.assertEqual(p.read()["text"], "ticket runs")
+
+                p.answer(record := p.read(), {})
+                self.assertEqual((record["tool"], record["args"]), ("step", {"name": "ticket", "value": value}))
+                p.answer(p.read(), {"value": value})
+                self.assertEqual(p.read()["reply"], [value, value])
+            p.end()
+
+    def test_with_a_journal_the_prompt_is_the_same_in_every_attempt(self) -> None:
+        def line(folder: str, first: str = "", last: str = "") -> str:
+            def files(name: str) -> str:
+                return f'"attachments":[{{"name":"a","type":"b","path":"{folder}{name}"}}]'
+
+            data = r'{"steps":[["prompt"]],"attempt":1.10,"7":12345678901234567890123,"path":"/a/b","s":"\\\",}]"}'
+            resume = f'{{"events":[{{{files("2-é.pdf")}}}],"results":[{{{files("3-c")}}}]}}'
+            return f'{{{first}"type":"turn","events":[{{"data":{data},{files("1-a.txt")}}}],"resume":{resume}{last}}}'
+
+        first = '"epoch":2,"attempt":3,"run":"A","traceparent":"00-1",'
+        before = ',"before":[{"tool":"a","outcome":"made","args":{"to":["}"]}}]'
+        with self.peer() as p:
+            p.write(line("/tmp/x/", first, ',"journal":true' + before))
+            self.assertEqual(p.read()["reply"], [line("")])
+
+            p.write(without_journal := line("/tmp/x/", first, before))
+            self.assertEqual([prompt.strip() for prompt in p.read()["reply"]], [without_journal])
+            p.end()
+
     def test_calls_of_one_turn_wait_in_the_program(self) -> None:
         with self.peer() as p:
             p.turn("A", ["together", 1100])

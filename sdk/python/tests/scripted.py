@@ -1,6 +1,7 @@
 """The agent of the transcripts and of conformance.py. It follows the steps in its mail."""
 
 import asyncio
+import functools
 import os
 import subprocess
 import sys
@@ -40,6 +41,11 @@ async def attempt(turn: tenure.Turn, tool: str, args: dict[str, Any]) -> Any:
         return str(error)
 
 
+async def own_tool(turn: tenure.Turn, name: str, value: Any) -> Any:
+    turn.stream(f"{name} runs")
+    return value
+
+
 async def flood(turn: tenure.Turn, kind: str, count: int) -> None:
     try:
         for n in range(count):
@@ -70,6 +76,10 @@ async def agent(turn: tenure.Turn) -> list[Any]:
                     for t in await turn.tools()
                 ]
                 reply.append({"tools": tools, "instructions": await turn.instructions()})
+            case ["step", name, value]:
+                reply.append(await turn.step(name, functools.partial(own_tool, turn, name, value)))
+            case ["prompt"]:
+                reply.append(turn.prompt)
             case ["charge", spent]:
                 await turn.charge(**spent)
             case ["text", text]:

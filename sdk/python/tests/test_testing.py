@@ -1,3 +1,4 @@
+import asyncio
 import unittest
 from typing import Any
 
@@ -46,6 +47,32 @@ class RunTest(unittest.IsolatedAsyncioTestCase):
 
         got = await run(model, tools={"ask": {"id": "q1"}})
         self.assertEqual((got.reply, got.calls, got.suspended), (None, [("ask", {"to": "boss"})], True))
+
+    async def test_a_further_attempt_gets_the_values_of_its_steps(self) -> None:
+        tickets = iter(range(9))
+
+        async def draw() -> dict[int, tuple[None]]:
+            return {next(tickets): (None,)}
+
+        async def agent(turn: tenure.Turn) -> str:
+            return repr([await turn.step("ticket", draw) for _ in range(turn.attempt)])
+
+        first = await run(agent)
+        self.assertEqual((first.reply, first.calls), ("[{'0': [None]}]", []))
+        second = await run(agent, attempt=2, steps=first.steps)
+        self.assertEqual(second.reply, "[{'0': [None]}, {'1': [None]}]")
+        self.assertEqual(second.steps, [("ticket", {"0": [None]}), ("ticket", {"1": [None]})])
+
+    async def test_refuses_a_step_that_cannot_be_recorded(self) -> None:
+        async def record(name: str, value: object) -> None:
+            await run(lambda turn: turn.step(name, lambda: asyncio.sleep(0, value)))
+
+        with self.assertRaisesRegex(tenure.CallError, "128 bytes"):
+            await record("é" * 65, 1)
+        with self.assertRaisesRegex(tenure.CallError, "262144 bytes"):
+            await record("page", "x" * (256 << 10))
+        with self.assertRaisesRegex(TypeError, "JSON"):
+            await record("set", {1})
 
     async def test_raises_what_would_fail_the_turn(self) -> None:
         async def not_json(_: tenure.Turn) -> float:

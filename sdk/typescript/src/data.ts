@@ -78,6 +78,7 @@ export interface TurnLine {
   epoch: number;
   work_key: string;
   attempt: number;
+  journal?: boolean;
   now?: string;
   weekday?: string;
   timezone?: string;

@@ -1,7 +1,9 @@
 // Runs an agent without a node.
 
 import type { JsonObject, Spent, TurnLine } from "./data.js";
-import { type Agent, CallError, encode, type Link, type ResultLine, Turn } from "./turn.js";
+import { type Agent, CallError, encode, type Link, maxName, type ResultLine, Turn } from "./turn.js";
+
+const maxStep = 256 << 10; // bytes of a step's value
 
 /** The other keys replace those of the turn line, such as `events`, `before` and `resume`. */
 export interface Options extends Partial<TurnLine> {
@@ -11,6 +13,8 @@ export interface Options extends Partial<TurnLine> {
   approve?: string[];
   /** The answer to each charge; true unless given. */
   room?: boolean;
+  /** The values that an earlier attempt recorded with `turn.step`. */
+  steps?: [name: string, value: unknown][];
   signal?: AbortSignal;
 }
 
@@ -22,14 +26,16 @@ export interface Result {
   /** What stayed of its stream. */
   text: string;
   suspended: boolean;
+  /** The values on record. Pass them to `run` to test a further attempt. */
+  steps: [name: string, value: unknown][];
 }
 
 /** Runs one turn on mail with that data, or that text, and throws what the agent throws. */
 export async function run(agent: Agent, data: unknown = null, options: Options = {}): Promise<Result> {
-  const { tools = {}, approve = [], room = true, signal = new AbortController().signal, ...fields } = options;
+  const { tools = {}, approve = [], room = true, steps = [], signal = new AbortController().signal, ...fields } = options;
   const event = { id: "mail-1", type: "task_assigned", data: typeof data === "string" ? { text: data } : data, conversation: "test" };
   const line = { type: "turn", seat: "test", agent_id: "test", epoch: 1, work_key: "test", attempt: 1, events: [event], ...fields };
-  const node = new FakeNode({ tools, approve, room, signal });
+  const node = new FakeNode({ tools, approve, room, steps, signal });
   const reply = await Turn.finish(agent, new Turn(JSON.stringify(line), node));
   return { ...node.result, reply: sent({ type: "done", reply }).reply };
 }
@@ -38,15 +44,18 @@ function sent<T extends JsonObject>(line: T): T {
   return JSON.parse(encode(line)) as T;
 }
 
-type Settings = Required<Pick<Options, "tools" | "approve" | "room" | "signal">>;
+type Settings = Required<Pick<Options, "tools" | "approve" | "room" | "steps" | "signal">>;
 
 class FakeNode implements Link {
-  readonly result: Result = { reply: null, calls: [], charges: [], text: "", suspended: false };
+  readonly result: Result;
   readonly signal: AbortSignal;
   readonly #settings: Settings;
+  readonly #unused: Result["steps"];
 
   constructor(settings: Settings) {
+    this.result = { reply: null, calls: [], charges: [], text: "", suspended: false, steps: [...settings.steps] };
     this.#settings = settings;
+    this.#unused = [...settings.steps];
     this.signal = settings.signal;
   }
 
@@ -77,6 +86,7 @@ class FakeNode implements Link {
       result.charges.push(args);
       return { room };
     }
+    if (tool === "step") return this.#step(args as { name: string; value?: unknown });
     if (tool === "list_tools") {
       const names = [...new Set([...Object.keys(tools), ...approve])];
       return { tools: names.map((name) => ({ name, description: "", input_schema: { type: "object", properties: {} } })) };
@@ -96,5 +106,17 @@ class FakeNode implements Link {
     const value: unknown = typeof given === "function" ? await given(args) : given;
     result.suspended = suspends;
     return value;
+  }
+
+  #step({ name, value }: { name: string; value?: unknown }): JsonObject {
+    if (!name || Buffer.byteLength(name) > maxName) throw new CallError(`step refused: a name has 1 to ${maxName} bytes`);
+    if (value === undefined) {
+      const next = this.#unused.findIndex(([recorded]) => recorded === name);
+      return next < 0 ? {} : { value: this.#unused.splice(next, 1)[0]![1] };
+    }
+
+    if (Buffer.byteLength(JSON.stringify(value)) > maxStep) throw new CallError(`step refused: a value has at most ${maxStep} bytes`);
+    this.result.steps.push([name, value]);
+    return {};
   }
 }

@@ -2,9 +2,10 @@
 
 import type { About, Did, Event, JsonObject, PastCall, Resume, Spent, TurnLine } from "./data.js";
 import { eventsOf, isObject, resumeOf } from "./data.js";
+import { steadyPrompt } from "./prompt.js";
 
 const maxLine = 1 << 20; // bytes; a longer line would end the program with all its turns
-const maxName = 128; // bytes of a tool's name
+export const maxName = 128; // bytes of a tool's or a step's name
 const pieces = /.{1,65536}/gsu; // characters that fit a line however they are escaped
 const maxVersion = 1024; // characters; the node keeps fewer
 const maxInstructions = 256 << 10; // bytes; the record keeps no more
@@ -110,7 +111,7 @@ interface Listed {
 
 /** One attempt at some mail. */
 export class Turn {
-  /** The whole turn as JSON text, which is what Tenure gives its own models. */
+  /** The whole turn as JSON text, for a model. With a journal, it lacks what differs between attempts. */
   readonly prompt: string;
   readonly raw: TurnLine;
   readonly seat: string;
@@ -119,6 +120,8 @@ export class Turn {
   /** An idempotency key, which is the same for every attempt at the same mail. */
   readonly work_key: string;
   readonly attempt: number;
+  /** A further attempt gets the recorded answers to the same requests, calls and steps. */
+  readonly journal: boolean;
   readonly now: string | undefined;
   readonly weekday: string | undefined;
   readonly timezone: string | undefined;
@@ -147,13 +150,13 @@ export class Turn {
 
   constructor(line: string, link: Link) {
     const raw = JSON.parse(line) as TurnLine;
-    this.prompt = line;
     this.raw = raw;
     this.seat = raw.seat;
     this.agent_id = raw.agent_id;
     this.epoch = raw.epoch;
     this.work_key = raw.work_key;
     this.attempt = raw.attempt;
+    this.journal = raw.journal === true;
     this.now = raw.now;
     this.weekday = raw.weekday;
     this.timezone = raw.timezone;
@@ -165,6 +168,8 @@ export class Turn {
     this.open_jobs = raw.open_jobs ?? [];
     this.before = raw.before ?? [];
     this.resume = resumeOf(raw.resume);
+    const resumed = this.resume ? [...this.resume.events, ...this.resume.results] : [];
+    this.prompt = this.journal ? steadyPrompt(line, [...this.events, ...resumed]) : line;
     this.signal = link.signal;
     this.#link = link;
   }
@@ -196,6 +201,25 @@ export class Turn {
     if (result.ok) return result.value;
 
     throw new (this.suspended ? Suspended : this.overBudget ? OverBudget : CallError)(result.error);
+  }
+
+  /**
+   * Returns what an earlier attempt recorded for this use of the name. Otherwise runs `fn`, and records its result.
+   *
+   * The result must be JSON, and is returned as JSON gives it back, so a Date becomes a string and undefined null. `fn`
+   * runs again if the attempt ends before the result is stored. Steps that run at the same time need different names.
+   */
+  step<T>(name: string, fn: () => Promise<T>): Promise<T> {
+    return handled(this.#step(name, fn));
+  }
+
+  async #step<T>(name: string, fn: () => Promise<T>): Promise<T> {
+    const recorded = await this.call<{ value?: T }>("step", { name });
+    if (recorded.value !== undefined) return recorded.value;
+
+    const value = JSON.parse(JSON.stringify(await fn()) ?? "null") as T;
+    await this.call("step", { name, value });
+    return value;
   }
 
   /** Reports what was spent since the last charge, and returns whether the budgets have room for more. */

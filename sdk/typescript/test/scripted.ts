@@ -53,6 +53,15 @@ async function agent(turn: Turn): Promise<unknown[]> {
           instructions: await turn.instructions(),
         });
         break;
+      case "step":
+        reply.push(await turn.step(name, async () => {
+          turn.stream(`${name} runs`);
+          return args;
+        }));
+        break;
+      case "prompt":
+        reply.push(turn.prompt);
+        break;
       case "charge":
         await turn.charge(first as Spent);
         break;

@@ -15,7 +15,7 @@ async function clerk(turn: Turn): Promise<unknown> {
 }
 
 test("records what the agent did", async () => {
-  const want = { reply: ["ink"], calls: [["order", { what: "ink" }]], charges: [{ input_tokens: 5 }], text: "Ordering now.", suspended: false };
+  const want = { reply: ["ink"], calls: [["order", { what: "ink" }]], charges: [{ input_tokens: 5 }], text: "Ordering now.", suspended: false, steps: [] };
   assert.deepEqual(await run(clerk, "ink", { tools: { order: async ({ what }) => [what] } }), want);
   assert.deepEqual(await run(clerk, "ink", { tools: { order: ["ink"] } }), want);
 });
@@ -35,6 +35,33 @@ test("a call that is not awaited is made before the turn ends", async () => {
   const slow = () => new Promise((resolve) => setImmediate(resolve));
   const got = await run((turn) => void [turn.call("slow"), turn.call("missing")], null, { tools: { slow } });
   assert.deepEqual([got.calls.length], [2]);
+});
+
+test("a further attempt gets the values of its steps", async () => {
+  let tickets = 0;
+  async function agent(turn: Turn): Promise<unknown> {
+    const drawn = [];
+    for (let n = 0; n < turn.attempt; n++) drawn.push(await turn.step("ticket", async () => [tickets++, new Date(0)]));
+    return drawn.map(([ticket, time]) => [ticket, typeof time]);
+  }
+
+  const first = await run(agent);
+  assert.deepEqual([first.reply, first.calls], [[[0, "string"]], []]);
+  const second = await run(agent, null, { attempt: 2, steps: first.steps });
+  assert.deepEqual([second.reply, second.steps.length], [[[0, "string"], [1, "string"]], 2]);
+});
+
+test("a step without a result is recorded too", async () => {
+  const { steps } = await run((turn) => turn.step("notify", async () => {}));
+  assert.deepEqual(steps, [["notify", null]]);
+  await run((turn) => turn.step("notify", async () => assert.fail("it ran again")), null, { steps });
+});
+
+test("refuses a step that cannot be recorded", async () => {
+  const record = (name: string, value: unknown) => run((turn) => turn.step(name, async () => value));
+  await assert.rejects(record("é".repeat(65), 1), /128 bytes/);
+  await assert.rejects(record("page", "x".repeat(256 << 10)), /262144 bytes/);
+  await assert.rejects(record("number", 1n), /BigInt/);
 });
 
 test("throws what would fail the turn", async () => {

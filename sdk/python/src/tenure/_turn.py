@@ -4,17 +4,20 @@ import asyncio
 import json
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
-from typing import Any, Protocol
+from typing import Any, Protocol, TypeVar, cast
 
 from ._data import Did, Event, Json, PastCall, Resume, calls_of, events_of, resume_of
+from ._prompt import steady_prompt
 
 MAX_LINE = 1 << 20  # bytes; a longer line would end the program with all its turns
 MAX_ABOUT = MAX_LINE - (1 << 16)  # bytes; leaves room for the line's other fields
-MAX_NAME = 128  # bytes of a tool's name
+MAX_NAME = 128  # bytes of a tool's or a step's name
 MAX_PIECE = 1 << 16  # characters that fit a line however they are escaped
 MAX_VERSION = 1024  # characters; the node keeps fewer
 MAX_INSTRUCTIONS = 256 << 10  # bytes; the record keeps no more
 CUT_MARK = "\n[cut: the instructions are too long]"
+
+T = TypeVar("T")
 
 
 class CallError(Exception):
@@ -92,8 +95,6 @@ class Turn:
 
     def __init__(self, line: str, link: Link) -> None:
         raw = json.loads(line)
-        self.prompt = line
-        """The whole turn as JSON text, which is what Tenure gives its own models."""
         self.raw: Json = raw
         self.seat: str = raw.get("seat", "")
         self.agent_id: str = raw.get("agent_id", "")
@@ -101,6 +102,8 @@ class Turn:
         self.work_key: str = raw.get("work_key", "")
         """An idempotency key, which is the same for every attempt at the same mail."""
         self.attempt: int = raw.get("attempt", 1)
+        self.journal: bool = raw.get("journal", False)
+        """A further attempt gets the recorded answers to the same requests, calls and steps."""
         self.now: str | None = raw.get("now")
         self.weekday: str | None = raw.get("weekday")
         self.timezone: str | None = raw.get("timezone")
@@ -115,6 +118,9 @@ class Turn:
         self.before: list[PastCall] = calls_of(raw.get("before"))
         """What earlier attempts at this work did outside, or may have done."""
         self.resume: Resume | None = resume_of(raw.get("resume"))
+        resumed = self.resume.events + self.resume.results if self.resume else []
+        self.prompt = steady_prompt(line, self.events + resumed) if self.journal else line
+        """The whole turn as JSON text, for a model. With a journal, it lacks what differs between attempts."""
         self.did: Did = {}
         self.suspended = False
         """The turn has asked or waits for a job. Its reply becomes `resume.state`."""
@@ -135,6 +141,20 @@ class Turn:
 
         kind = Suspended if self.suspended else OverBudget if self.over_budget else CallError
         raise kind(result["error"])
+
+    async def step(self, name: str, fn: Callable[[], Awaitable[T]]) -> T:
+        """Return what an earlier attempt recorded for this use of the name. Otherwise run `fn`, and record its result.
+
+        The result must be JSON, and is returned as JSON gives it back, so a tuple becomes a list. `fn` runs again if
+        the attempt ends before the result is stored. Steps that run at the same time need different names.
+        """
+        recorded = await self.call("step", name=name)
+        if "value" in recorded:
+            return cast(T, recorded["value"])
+
+        value = json.loads(_dumps(await fn()))
+        await self.call("step", name=name, value=value)
+        return cast(T, value)
 
     async def charge(
         self,

@@ -2,14 +2,16 @@
 
 import inspect
 import json
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 from ._data import Json
-from ._turn import Agent, CallError, Turn, encode, finish
+from ._turn import MAX_NAME, Agent, CallError, Turn, _dumps, encode, finish
 
 __all__ = ["Result", "run"]
+
+MAX_STEP = 256 << 10  # bytes of a step's value
 
 
 @dataclass
@@ -21,6 +23,8 @@ class Result:
     charges: list[Json] = field(default_factory=list)
     text: str = ""
     suspended: bool = False
+    steps: list[tuple[str, Any]] = field(default_factory=list)
+    """The names and values on record. Pass them to `run` to test a further attempt."""
 
 
 async def run(
@@ -30,18 +34,20 @@ async def run(
     tools: Mapping[str, Any] | None = None,
     approve: Collection[str] = (),
     room: bool = True,
+    steps: Sequence[tuple[str, Any]] = (),
     **fields: Any,
 ) -> Result:
     """Run one turn on mail with that data, or that text, and raise what the agent raises.
 
     `tools` has each tool's value, or a function of its arguments, which may be async and may raise CallError. Other
     tools are refused. Those in `approve` suspend the turn, as do `ask` and `run_sandbox`. `room` answers each charge.
+    `steps` has the names and values that an earlier attempt recorded with `turn.step`.
     `fields` replace those of the turn line, such as `events`, `before` and `resume`.
     """
     mail = {"text": data} if isinstance(data, str) else data
     event = {"id": "mail-1", "type": "task_assigned", "data": mail, "conversation": "test"}
     line = {"type": "turn", "seat": "test", "epoch": 1, "work_key": "test", "attempt": 1, "events": [event], **fields}
-    node = _Node(tools or {}, {approve} if isinstance(approve, str) else approve, room)
+    node = _Node(tools or {}, {approve} if isinstance(approve, str) else approve, room, steps)
     reply = await finish(agent, Turn(json.dumps(line), node))
     node.result.reply = _sent({"type": "done", "reply": reply})["reply"]
     return node.result
@@ -52,9 +58,12 @@ def _sent(line: Json) -> Any:
 
 
 class _Node:
-    def __init__(self, tools: Mapping[str, Any], approve: Collection[str], room: bool) -> None:
+    def __init__(
+        self, tools: Mapping[str, Any], approve: Collection[str], room: bool, steps: Sequence[tuple[str, Any]]
+    ) -> None:
         self.tools, self.approve, self.room = tools, approve, room
-        self.result = Result()
+        self.unused = list(steps)
+        self.result = Result(steps=list(steps))
 
     def write(self, line: Json) -> None:
         self.result.text = self.result.text + line["text"] if line["type"] == "text" else ""
@@ -75,6 +84,8 @@ class _Node:
         if tool == "charge":
             result.charges.append(args)
             return {"room": self.room}
+        if tool == "step":
+            return self.step(args)
         if tool == "list_tools":
             schema = {"type": "object", "properties": {}}
             names = dict.fromkeys([*self.tools, *self.approve])
@@ -92,3 +103,16 @@ class _Node:
         value = await value if inspect.isawaitable(value) else value
         result.suspended = suspends
         return value
+
+    def step(self, args: Json) -> Json:
+        name = args["name"]
+        if not 0 < len(name.encode(errors="replace")) <= MAX_NAME:
+            raise CallError(f"step refused: a name has 1 to {MAX_NAME} bytes")
+        if "value" not in args:
+            names = [recorded for recorded, _ in self.unused]
+            return {"value": self.unused.pop(names.index(name))[1]} if name in names else {}
+
+        if len(_dumps(args["value"]).encode(errors="replace")) > MAX_STEP:
+            raise CallError(f"step refused: a value has at most {MAX_STEP} bytes")
+        self.result.steps.append((name, args["value"]))
+        return {}
