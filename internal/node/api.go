@@ -134,13 +134,18 @@ func (a answers) livenessByTTL(owner events.Incarnation) events.Liveness {
 		}
 		return events.LivenessUnknown // it gave its presence up, which others may not have seen yet
 	}
-	last, known := a.n.host.Seen(owner)
+	last, since, known := a.n.host.Seen(owner)
 	if !known {
 		return events.LivenessUnknown
 	}
 	age, known := a.n.logClock.UnseenFor(last)
 	ttl := a.n.Store.LeaseTTL()
-	return reportedLiveness(events.Judge(ttl, age, known), here, a.n.logClock.Silence() < ttl/2)
+	judged := events.Judge(ttl, age, known)
+	if judged == events.Lapsed && since > ttl/2 && events.Judge(ttl, age-since, known) == events.Live {
+		return events.LivenessUnknown // this node has stood still since its last pass, and the peer may have renewed meanwhile
+	}
+
+	return reportedLiveness(judged, here, a.n.logClock.Silence() < ttl/2)
 }
 
 // reportedLiveness turns the log clock's verdict on a presence into what the API reports. here is true if this node

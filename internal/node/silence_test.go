@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
@@ -73,5 +74,29 @@ func TestSilenceIsSeenBeforeTheLeaseIsOver(t *testing.T) {
 		if late := time.Since(moves); late < -time.Second || late > a.Config.Seat.SweepInterval {
 			t.Errorf("the seats moved %v after the time that was told", late)
 		}
+	})
+}
+
+func TestAThawedNodeDoesNotCountItsFreezeAgainstItsPeers(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t)
+		a := boot(t, f, "a", fleettest.Echoes(1, ""), nil)
+		healthy := boot(t, f, "b", nil, nil)
+		gone := boot(t, f, "c", nil, nil)
+		liveness := func(h *hosted) events.Liveness { return a.Deps().Leases.Liveness(h.Deps().Self) }
+		f.Until(func() bool { return liveness(gone) == events.Live })
+		cutOff([]*hosted{gone}, true)
+		f.Advance(2 * f.TTL)
+
+		a.twin.Clock.Ahead(events.LapsesAfter(f.TTL))
+		if got := liveness(healthy); got != events.LivenessUnknown {
+			t.Errorf("a healthy peer is %v", got)
+		}
+		if got := liveness(gone); got != events.Lapsed {
+			t.Errorf("a peer that had lapsed before the freeze is %v", got)
+		}
+		f.Until(func() bool { return liveness(healthy) == events.Live })
+		cutOff([]*hosted{gone}, false)
 	})
 }

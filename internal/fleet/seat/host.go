@@ -203,17 +203,6 @@ func (h *Host) Presence() (epoch uint64, ok bool) {
 	return t.Epoch, ok
 }
 
-// Seen returns the newest event of a presence as the last pass read it; false
-// when it read none of that incarnation.
-func (h *Host) Seen(owner events.Incarnation) (seq uint64, known bool) {
-	for _, p := range h.presences.Load().all {
-		if p.Owner == owner {
-			return p.Last, true
-		}
-	}
-	return 0, false
-}
-
 // Edge takes in one event of FLEET, in order; see handoff.Runner.
 func (h *Host) Edge(r events.Recorded) {
 	h.refusals.edge(r.Event)

@@ -2,6 +2,7 @@ package seat
 
 import (
 	"context"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/lib/clock"
@@ -21,6 +22,18 @@ func (h *Host) look(ctx context.Context) (Sight, error) {
 		h.presences.Store(&rollCall{at, sight.Presences})
 	}
 	return sight, err
+}
+
+// Seen returns the newest event of a presence as the last pass read it, and how long ago that pass began to read. known is false
+// if it read none of that incarnation.
+func (h *Host) Seen(owner events.Incarnation) (seq uint64, since time.Duration, known bool) {
+	last := h.presences.Load()
+	for _, p := range last.all {
+		if p.Owner == owner {
+			return p.Last, clock.HolderElapsed(last.at, h.deps.Now()), true
+		}
+	}
+	return 0, 0, false
 }
 
 // Silent returns the other incarnations that had not renewed their presence for a heartbeat
