@@ -21,7 +21,11 @@ const (
 	Round = 100 * time.Millisecond
 	// HelloEvery leaves room for two late hellos before a server is silent.
 	HelloEvery = 2 * Round
+	// AwayAfter is how long a server can stand still before its election timers may have run out, although its leaders are well.
+	AwayAfter = awayRounds * Round
 
+	// awayRounds without a message make a server's next one a return.
+	awayRounds = 20
 	// silentRounds without a message make a server silent. Claims last as long.
 	silentRounds = 6
 	// stragglerRounds is how long a majority waits for the claims of other members, one of which may have a longer log.
@@ -74,7 +78,7 @@ type Group struct {
 // A View is what a server sees at one moment.
 type View struct {
 	NewRound bool
-	Thawed   bool            // this server has stood still since the last view
+	Thawed   bool            // this server has stood still for AwayAfter since the last view
 	Stands   bool            // this server may campaign
 	Links    map[string]Link // by server
 	Groups   []Group
@@ -190,7 +194,7 @@ func (w *Watch) listen(v View) {
 		before := w.links[id]
 		isNew := link.Run != before.Run
 		if isNew || link.Received > before.Received {
-			if p.quiet > silentRounds && link.Run == p.greeted {
+			if p.quiet > awayRounds && link.Run == p.greeted {
 				w.returning = returnRounds
 			}
 			p.quiet = 0

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/internal/broker/election"
 )
@@ -307,12 +308,14 @@ func TestOneServerWithTheLongestLogReplacesALostLeader(t *testing.T) {
 }
 
 func TestAVacancyIsFilledAtOnceOnlyAfterAReturn(t *testing.T) {
+	const routesLast = 30 // rounds, after which NATS closes the routes to a frozen server
 	for name, test := range map[string]struct {
 		longest     string
 		frozen, ago int // rounds
 		want        string
 	}{
 		"a handover":                 {"a", 0, 0, ""},
+		"a stall of one second":      {"a", 10, 0, ""},
 		"a return":                   {"a", 50, 0, "a"},
 		"a return of the best":       {"c", 50, 0, "c"},
 		"a handover long after that": {"a", 50, 40, ""},
@@ -320,9 +323,12 @@ func TestAVacancyIsFilledAtOnceOnlyAfterAReturn(t *testing.T) {
 		c := newCluster(3)
 		c.run(3)
 		c.servers["c"].frozen = true
-		c.run(test.frozen)
+		c.run(min(test.frozen, routesLast))
+		c.kill("c")
+		c.run(test.frozen - routesLast)
+		c.cut = isolating()
 		c.servers["c"].frozen = false
-		c.servers["c"].thawed = test.frozen > 0
+		c.servers["c"].thawed = time.Duration(test.frozen)*election.Round > election.AwayAfter
 		c.run(1 + test.ago)
 
 		c.servers[test.longest].group.Index++

@@ -23,8 +23,6 @@ const (
 	hellosWaiting = 4096
 	// A timer that is held starts anew with up to twice this time. That lets all routes come back before it fires.
 	holdFor = 5 * time.Second
-	// After so long without a view, the election timers may have run out although their leaders are well.
-	thawedAfter = 2 * time.Second
 )
 
 // AllowCampaigns lets the server call elections early, whenever allowed returns true. That is safe only once no client of the
@@ -131,7 +129,7 @@ func (e *elector) take(m *nats.Msg) (claimed bool) {
 }
 
 func (e *elector) look(newRound bool) {
-	view := election.View{NewRound: newRound, Thawed: !e.looked.IsZero() && time.Since(e.looked) > thawedAfter}
+	view := election.View{NewRound: newRound, Thawed: !e.looked.IsZero() && time.Since(e.looked) > election.AwayAfter}
 	defer func() { e.looked = time.Now() }()
 	if allowed := e.s.mayCampaign.Load(); allowed != nil {
 		view.Stands = (*allowed)() && e.s.Unfit(e.s.Name()) == ""
