@@ -66,7 +66,7 @@ func (q queryResolver) ExplainPlacement(ctx context.Context, handle string, with
 		x.Why += "; its last holder " + h.NodeID() + " fell silent, and lost it with its pulse"
 	} else if h != nil && h.Pulse != 0 {
 		x.Why += "; its tenure is quick, so it moves within seconds if its node falls silent"
-	} else if h != nil && known.revoked[h.NodeID()].Silent == h.Owner {
+	} else if h != nil && known.revoked[h.NodeID()].Silent == h.Owner && len(x.Eligible) > 0 {
 		x.Why += "; its tenure is patient, and with failover: quick it would have moved by now"
 	}
 	x.Why = notStarted(tried.Items) + x.Why

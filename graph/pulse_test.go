@@ -71,15 +71,15 @@ func TestARevokedPulseShowsAtOnce(t *testing.T) {
 
 	w.revoke(t, 1)
 	w.answers(t, 18*time.Second, map[string]string{
-		silenceOfC: silentSince + `"2030-01-02T03:05:05.2Z"}`,
+		silenceOfC: silentSince + `"2030-01-02T03:04:50.2Z"}`,
 		`seat(handle: "ada") { state silence { since } }`:             `{"state":"UNOWNED","silence":null}`,
-		`seat(handle: "bob") { state silence { since seatsMoveAt } }`: `"HELD","silence":` + silentSince + `"2030-01-02T03:05:05.2Z"}`,
+		`seat(handle: "bob") { state silence { since seatsMoveAt } }`: `"HELD","silence":` + silentSince + `"2030-01-02T03:04:50.2Z"}`,
 		`holding(handle: "ada") { certainty why }`:                    `"LAPSED","why":"the lease of node-c had lapsed by 2030-01-02T03:04:21Z`,
 		`explainPlacement(handle: "ada") { verdict holder eligible }`: `"free","holder":null,"eligible":["node-a"]`,
 		`explainPlacement(handle: "ada") { why }`:                     "its last holder node-c fell silent",
 		`explainPlacement(handle: "bob") { verdict why }`:             `"waiting","why":"node-c is silent; the seat is claimed when its lease lapses`,
 		`explainPlacement(handle: "bob") { why }`:                     "with failover: quick it would have moved",
-		`explainPlacement(handle: "pin") { why }`:                     "): node-c is silent",
+		`explainPlacement(handle: "pin") { why }`:                     `): node-c is silent"`, // and no advice, since no other node may take it
 	})
 
 	w.add(t, events.StreamFleet, claim(pulseOfC, 2, nodeC, nil))

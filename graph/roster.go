@@ -60,9 +60,12 @@ func (r *reading) readRoster() (roster, error) {
 			known.nodes = append(known.nodes, n)
 		}
 		if n.Silent() && r.liveness(n.Holder.Owner) == events.Live {
-			// Until the host counts the node as silent, all that is known is that it has renewed no lease since.
+			// Until the host counts the node as silent, all that is known is that it has renewed no lease since. It may have
+			// renewed its leases a heartbeat before its last pulse.
 			silent := r.deps.Now().Sub(n.Revoked.Heard)
-			known.silent[n.Holder.Owner] = events.Silence{For: silent, Lapses: cmp.Or(known.silent[n.Holder.Owner].Lapses, max(r.deps.LeaseTTL-silent, 0))}
+			heartbeat := r.deps.LeaseTTL / 3
+			earliest := max(r.deps.LeaseTTL-heartbeat-silent, 0)
+			known.silent[n.Holder.Owner] = events.Silence{For: silent, Lapses: cmp.Or(known.silent[n.Holder.Owner].Lapses, earliest)}
 		}
 	}
 	return known, nil
