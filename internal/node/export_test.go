@@ -81,6 +81,9 @@ func (n *Node) Deps() graph.Deps         { return n.apiDeps() }
 func (n *Node) Tools() []tool.Tool       { return n.modules.tools(context.Background(), "") }
 func (n *Node) Converged() bool          { return n.roster.Converged() }
 
+// Holds is what a reader of a seat's memory asks.
+func (n *Node) Holds(handle string, epoch uint64) error { return n.holds(handle, epoch) }
+
 // OpenMail returns the ids of the mail whose files a seat keeps.
 func (n *Node) OpenMail(ctx context.Context, handle string) (map[string]bool, error) {
 	return n.openMail(ctx, handle)

@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"bytes"
+	"errors"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/agent/runner/service/servicetest"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/fleet/seat"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
@@ -38,6 +40,32 @@ func TestOnlyTheQuickRolesOfAFleetRestOnAPulse(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAReaderIsRefusedAtOnceWhileThePulseIsStale(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t)
+		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
+			g.Config.Coordination.Type = nodeconfig.CoordinationEmbeddedKV
+			g.Config.Stream.Listen = "127.0.0.1:4222"
+		})
+		awaitShares(t, 30*time.Second, []*hosted{h}, 1)
+		handle := fleettest.SeatName(0)
+		if err := h.Holds(handle, 1); err != nil {
+			t.Fatalf("under a fresh pulse: %v", err)
+		}
+
+		cutOff([]*hosted{h}, true)
+		f.Advance(2 * time.Second)
+		began := time.Now()
+		if err := h.Holds(handle, 1); !errors.As(err, new(*seat.NotHeldError)) || time.Since(began) > 0 {
+			t.Errorf("under a stale pulse, after %v: %v", time.Since(began), err)
+		}
+
+		cutOff([]*hosted{h}, false)
+		f.Until(func() bool { return h.Holds(handle, 1) == nil })
+	})
 }
 
 func TestTheServiceOfAQuickSeatWaitsFiveSecondsForASign(t *testing.T) {

@@ -31,3 +31,14 @@ const StopsWithin = leaveTimeout + partingTimeout
 func Backpressure() func(time.Duration, int, time.Time) bool { return new(backpressure).yields }
 
 var Rests = rests
+
+// SwapPulse changes the epoch of the node's pulse and nothing else, and returns the former one. With 0, the host is as endPulse
+// leaves it before it ends the quick tenures. No test can hold endPulse there, because it does not call out.
+func (h *Host) SwapPulse(epoch uint64) uint64 {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	former := h.pulse.tenure.Epoch
+	h.pulse.tenure.Epoch = epoch
+
+	return former
+}

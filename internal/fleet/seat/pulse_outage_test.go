@@ -22,3 +22,24 @@ func TestNodesNeedNotFindTheLogAgainAtTheSameMoment(t *testing.T) {
 		noSeatMoved(t, f)
 	})
 }
+
+// A pulse can end while the node's clocks still call it fresh, and its seats are given up only one after the other.
+func TestAQuickSeatActsOnlyUnderThePulseThatItNames(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, _, _, c := pulsing(t, nil)
+		for name, epoch := range map[string]uint64{"no pulse": 0, "the next pulse": 2} {
+			own := c.Host.SwapPulse(epoch)
+			if left, _ := c.Host.Fresh("quick-c"); left > 0 || admitted(c, "quick-c") {
+				t.Errorf("%s: the quick seat acts, and is fresh for %v", name, left)
+			}
+			if !admitted(c, "patient-c") {
+				t.Errorf("%s: the patient seat does not act", name)
+			}
+
+			c.Host.SwapPulse(own)
+			if !admitted(c, "quick-c") {
+				t.Fatal("the quick seat does not act under its own pulse")
+			}
+		}
+	})
+}
