@@ -10,7 +10,6 @@ import (
 type Revocation struct {
 	Epoch    uint64    `json:"epoch"`
 	Position uint64    `json:"position"`
-	At       time.Time `json:"at"`
 	Heard    time.Time `json:"heard"` // the pulse was last renewed by then
 	// Silent is the process that had the pulse, until the node claims the next one.
 	Silent events.Incarnation `json:"silent,omitempty"`
@@ -29,7 +28,7 @@ func revokePulse(rows Rows, r events.Recorded, e events.PulseRevoked) error {
 		return err
 	}
 	n.ID = e.Lease.ID
-	n.Revoked = Revocation{Epoch: e.Epoch, Position: r.Seq, At: stamp(r), Heard: stamp(r).Add(-e.Unseen.Duration()), Silent: e.Owner}
+	n.Revoked = Revocation{Epoch: e.Epoch, Position: r.Seq, Heard: stamp(r).Add(-e.Unseen.Duration()), Silent: e.Owner}
 
 	return put(rows, keyNodes+n.ID, n)
 }

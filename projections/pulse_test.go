@@ -15,8 +15,9 @@ var (
 
 func TestARevocationFreesItsPulseAndEarlierOnes(t *testing.T) {
 	next := events.LeaseClaimed{Lease: pulseOfA, Epoch: 4, Owner: nodeA}
-	n, _, err := given(t, fleet(company(1, "dev"), revokingA, next)...).Node("node-a")
-	if err != nil || n.Revoked.Position != 2 || n.Revoked.At.Sub(n.Revoked.Heard) != 1800*time.Millisecond {
+	log := fleet(company(1, "dev"), revokingA, next)
+	n, _, err := given(t, log...).Node("node-a")
+	if err != nil || n.Revoked.Position != 2 || log[1].At.Sub(n.Revoked.Heard) != 1800*time.Millisecond {
 		t.Fatalf("got %+v, %v", n, err)
 	}
 	for pulse, want := range map[uint64]bool{0: false, 1: true, 3: true, 4: false} {

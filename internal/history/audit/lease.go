@@ -92,9 +92,6 @@ func (a *Auditor) claimed(rec events.Recorded, e events.LeaseClaimed) {
 	l.state = aggregates.EvolveLease(l.state, rec.Seq, e)
 	l.highest = max(l.highest, e.Epoch)
 	l.ttl, l.pulse = e.TTL, e.Pulse
-	if e.Lease.Kind == events.KindPulse { // its renewals may state less than its claim
-		l.ttl = events.MillisOf(events.PulseTTL)
-	}
 	l.doubted = false
 
 	l.claims++
@@ -192,8 +189,8 @@ func (a *Auditor) extended(rec events.Recorded, name events.Lease, epoch uint64,
 // namedTTL judges the TTL in a renewal or a fence. Takers wait only that long, while the holder counts on its
 // claim's. An event that names none makes them wait for the fleet's, which is the longest.
 func (a *Auditor) namedTTL(name events.Lease, epoch uint64, owner events.Incarnation, ttl events.Millis, what string) {
-	if l := a.lease(name); !l.doubted && l.inForce(epoch, owner) && ttl != 0 && ttl < l.ttl {
-		a.violation(name, RuleClaim, "epoch %d of %s %s with a TTL of %v, but was claimed with %v", epoch, owner, what, ttl.Duration(), l.ttl.Duration())
+	if l := a.lease(name); !l.doubted && l.inForce(epoch, owner) && ttl != 0 && ttl < l.ttlAt(name, 0) {
+		a.violation(name, RuleClaim, "epoch %d of %s %s with a TTL of %v, but was claimed with %v", epoch, owner, what, ttl.Duration(), l.ttlAt(name, 0).Duration())
 	}
 }
 

@@ -25,8 +25,8 @@ func (a *Auditor) pulseRevoked(rec events.Recorded, e events.PulseRevoked) {
 	l.state = aggregates.EvolveLease(l.state, rec.Seq, e)
 }
 
-// ttlAt returns the TTL that evidence about the event at seq must go by. Each event of a pulse states its own. Of one
-// that is pruned, only the least is known.
+// ttlAt returns the TTL that applies to the event at seq. Each event of a pulse states its own, which may be less than its
+// claim's. For a pruned event of a pulse, and for seq 0, it returns the least that a pulse may state.
 func (l *lease) ttlAt(name events.Lease, seq uint64) events.Millis {
 	switch {
 	case name.Kind != events.KindPulse:
