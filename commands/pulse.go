@@ -11,8 +11,8 @@ import (
 // if none is known.
 type Revocations func(node string, pulse uint64) uint64
 
-// RevokePulse ends a node's pulse if it has lapsed, and returns the lease as it is afterwards. It is no error if the pulse
-// is alive, or has ended already. events.ErrConflict means that its holder or another node wrote first.
+// RevokePulse ends a node's pulse if it has lapsed, and returns the lease as it is afterwards. If the pulse is alive or
+// has ended already, it writes nothing and returns no error. events.ErrConflict means that the holder or another node wrote first.
 func (s *Shell) RevokePulse(ctx context.Context, node string, unseen Unseen) (aggregates.Lease, error) {
 	cmd := aggregates.RevokePulse{Lease: events.PulseLease(node)}
 	now, err := s.Lease(ctx, cmd.Lease)

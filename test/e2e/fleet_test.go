@@ -49,7 +49,7 @@ func fleetNode(t *testing.T, id, url, company string, more ...string) (args []st
 }
 
 // tenureOf waits until one of the nodes has the seat, by their logs, and returns it with its epoch.
-// That need not be the first one that had it: a busy machine lets short leases lapse.
+// That need not be the first one that had it: on a busy machine, a node's pulse or its leases can lapse.
 func tenureOf(t *testing.T, nodes map[string]*running, seat string) (holder string, epoch uint64) {
 	t.Helper()
 	change := regexp.MustCompile(`msg=seat_(attached|detached) .*seat=` + seat + ` epoch=(\d+)`)

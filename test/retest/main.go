@@ -7,8 +7,10 @@
 // Tests are repeated only if RETEST_LOG names a file. Each repeated test is appended to that file with its first
 // failure, and tools/stages prints the file when CI ends. The function plan decides what may be repeated.
 //
-// A busy machine can fail a test with short leases for no fault of the code. But a data race or a violation that the
-// audit reports is real however rarely it shows, and is never repeated. gotestsum cannot exempt a test by its output.
+// A busy machine can let a pulse or a lease lapse, and so fail a test for no fault of the code. But a data race or a
+// violation that the audit reports is real however rarely it shows, and is never repeated. gotestsum cannot exempt a
+// test by its output.
+//
 // A harmless race within a library is suppressed by its function's name instead. Stages have no deadlines, and a slow
 // machine skips no check, because a green run must mean the same everywhere.
 package main

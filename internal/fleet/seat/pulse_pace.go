@@ -45,7 +45,7 @@ func (p pace) wanted(most time.Duration) time.Duration {
 }
 
 // next returns the TTL for a renewal that is sent now. It is never below what is left: that renewal may be stored without an
-// answer, and peers would go by it while this node still goes by the one before.
+// answer, and peers would use its TTL while this node still uses the older one.
 func (p pace) next(now clock.Instant, most time.Duration) time.Duration {
 	return max(p.wanted(most), p.left(now).Truncate(time.Millisecond))
 }
