@@ -25,6 +25,8 @@ const (
 	PartEnded  = "ended"  // its last steps
 	PartFailed = "failed" // its last steps, if it failed
 	PartJoined = "joined" // no steps: the mail that Work is made from was part of the work WorkKey
+	// PartOpening has only a StepOpening, from feature level 7. It may quote other customers, so their erasure removes it alone.
+	PartOpening = "opening"
 )
 
 // TurnToken returns how a conversation or a work key appears in a subject of TURNS.
@@ -76,7 +78,7 @@ type TurnRecorded struct {
 
 func (e TurnRecorded) validate() error {
 	err := errors.Join(present("run", e.Run), present("work_key", e.WorkKey), tenure(e.Epoch, e.Owner))
-	if !slices.Contains([]string{PartSteps, PartEnded, PartFailed, PartJoined}, e.Part) {
+	if !slices.Contains([]string{PartSteps, PartEnded, PartFailed, PartJoined, PartOpening}, e.Part) {
 		err = errors.Join(err, fmt.Errorf("the part cannot be %q", e.Part))
 	}
 	return err
@@ -127,6 +129,11 @@ const (
 	StepOwnTool      StepKind = "own_tool"     // the same, of a coding agent's own tool
 	StepGap          StepKind = "gap"          // Text: why steps of a launch are missing here
 	StepEnded        StepKind = "ended"        // Outcome, Usage, and Output, the reply, or Error
+
+	// Of a program with a journal, from feature level 7.
+	StepOpening  StepKind = "opening"  // Output: what each attempt is told beside its mail; Input: the rows that it quotes
+	StepValue    StepKind = "value"    // Tool, which is step or list_tools, Input and Output
+	StepDiverged StepKind = "diverged" // Text: how the attempt has left the record of the earlier ones
 )
 
 // TurnStep is one thing that happened in an attempt.
@@ -169,6 +176,10 @@ type TurnStep struct {
 	Final bool   `json:"final,omitempty"`
 	From  string `json:"from,omitempty"`  // the run that is resumed
 	Taken int    `json:"taken,omitempty"` // how many of the steps that it had, inherited ones too
+
+	// Of a program with a journal, from feature level 7.
+	Digest string `json:"digest,omitempty"` // of what the step answers; in the last step, of the one that the next attempt must not use
+	Body   []byte `json:"body,omitempty"`   // an answer as the provider sent it, compressed with Zstandard
 }
 
 // ExchangeKept has a finished turn of a model as later turns of its conversation read it.

@@ -68,6 +68,11 @@ func (m *Memories) opening(s *seat, t *turn.Turn, r *run, read []events.RowID) j
 	s.search(func(k *knowledge.Seat) {
 		a.Unfinished = k.UnfinishedCalls(work, scope.Mode, own)
 		opening, t.Shown = k.In(scope).Open(a)
+		t.Quoted = slices.Clone(t.Shown)
+		for _, skill := range opening.Skills {
+			row, _ := k.In(scope).Skill(skill.Name)
+			t.Quoted = append(t.Quoted, row.ID)
+		}
 		r.told = opening.Place
 		s.use(t.Began, opening.Used...) // else the facts that turns begin with would go first
 		t.Knew = k.UpTo()

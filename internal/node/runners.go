@@ -1,6 +1,8 @@
 package node
 
 import (
+	"cmp"
+
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/runner/model"
@@ -64,6 +66,11 @@ func (r runners) program(role company.Role) program.Exec {
 func (r runners) execRunner(role company.Role) runner.Runner {
 	exec := r.program(role)
 	exec.Program, exec.Timeout = role.Runner.Exec.Program, role.Runner.Exec.Timeout
+	if spec := role.Runner.Exec; spec.Proxied() {
+		exec.Env = withModel(exec.Env, spec, r.providers)
+		exec.Model = program.Model{Gateway: r.n.Gateway, Transport: cmp.Or(r.providers.Transport, provider.Transport()), Journal: spec.Journal}
+	}
+
 	return r.keptIfAsked(role, exec)
 }
 

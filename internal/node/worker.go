@@ -82,6 +82,10 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 		role, _ := n.company().Role(handle)
 		return role.Runner.NoOpening
 	}
+	worker.Hooks.Journals = func(handle string) bool {
+		role, _ := n.company().Role(handle)
+		return role.Runner.Exec.Journal
+	}
 
 	worker.Hooks.Retry = func(_ context.Context, m events.Mail) (json.RawMessage, string) {
 		return schedule.Retry(n.company(), m)

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/mail/journal"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
@@ -25,6 +26,7 @@ type asking struct {
 	tools    *tool.Kit
 	jobs     JobAttempt // nil: no call asks for a job
 	recorder *steps.Recorder
+	journal  *journal.Journal // nil for none
 	flight   *flight
 
 	over  atomic.Bool // it has asked, so no other call begins
@@ -70,6 +72,7 @@ func (a *asking) decide(ctx context.Context, t tool.Tool, args json.RawMessage) 
 	if len(open) == 0 {
 		return ctx, suspends
 	}
+	a.noteDoubt(t, args, open)
 
 	return t.Decide(t.Suspend(context.WithValue(ctx, doubtKey{}, Doubt{Open: open, Only: !suspends})), args)
 }

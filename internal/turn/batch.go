@@ -171,10 +171,14 @@ func (b *mailbox) gathering(first events.Message) *gathering {
 	return g
 }
 
-// singly reports whether jobs need the mail to be handled alone. Behind a job every message is examined before it is
-// held, because it may answer another job's question.
+// singly reports whether the mail has to be handled alone. A journal belongs to one mail. Behind a job every message is examined
+// before it is held, because it may answer another job's question.
 func (b *mailbox) singly(mail events.Mail) bool {
 	w := b.worker
+	if w.Hooks.Journals != nil && w.Hooks.Journals(mail.Handle) {
+		return true
+	}
+
 	return w.Jobs != nil && (b.m.Box == events.Control || w.holder(b) != "" || w.continues(mail))
 }
 

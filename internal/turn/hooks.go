@@ -96,6 +96,8 @@ type Hooks struct {
 	Retry RefreshFunc
 	// NoOpening reports whether a seat's role wants nothing of its memory at the start of a turn. It does not block.
 	NoOpening func(handle string) bool
+	// Journals reports whether a seat's runner has that trait. It does not block.
+	Journals func(handle string) bool
 
 	// Hider returns what removes the node's secrets from what a program reports about itself, or nil.
 	Hider func() func(string) string

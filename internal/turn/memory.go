@@ -43,6 +43,7 @@ type Turn struct {
 	Run    string // names this run, not the work
 	Began  time.Time
 	Shown  []events.RowID // the rows that it began with
+	Quoted []events.RowID // those, and the skills that its opening names
 	Knew   uint64         // the position up to which the seat's memory was known
 	Called []string       // our tools, by name
 	Did    runner.Did

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
@@ -167,7 +168,14 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 			r.Keep(t.Recollection.Scope(), t.Events[0].Conversation, *r.Exchange)
 		}
 	}
-	r.End(end, o.Ending == EndFailed || o.Ending == EndBroke || o.Ending == EndPanicked)
+	failed := o.Ending == EndFailed || o.Ending == EndBroke || o.Ending == EndPanicked
+	if a.ran && (failed || o.Ending == EndCompleted) {
+		t.Journal.Finish()
+	}
+	if failed {
+		end.Digest = t.Journal.Suspect()
+	}
+	r.End(end, failed)
 	if a.agent.Runner.Traits().Resumes {
 		r.Sync(ctx)
 	}
@@ -178,6 +186,14 @@ type replayedKey struct{}
 
 // Call implements runner.Calls, and adds the call to the record.
 func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
+	var question string
+	if a.journal != nil {
+		question = tool.SameCall(name, args)
+	}
+	if s, found := a.replay(question); found {
+		return resultOf(s)
+	}
+
 	t, _ := a.tools.Find(name)
 	began := time.Now()
 	var holdsMove, tooLate, replayed bool
@@ -188,6 +204,7 @@ func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage
 				return nil, err
 			}
 			holdsMove = true
+			a.journal.Sync(ctx)
 		}
 		return a.call(ctx, id, name, v.Args)
 	})
@@ -207,7 +224,7 @@ func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage
 	if err != nil { // else the result of an earlier attempt's call may have answered it
 		s.Rule = verdict.Rule
 	}
-	a.recorder.Add(s)
+	a.record(question, s)
 	return value, err
 }
 

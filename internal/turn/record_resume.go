@@ -14,13 +14,35 @@ import (
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
-// resume returns the steps of earlier attempts that this one goes on from, and records that it does. Without an answer
-// from the stream there are none, and the turn starts again, knowing its calls.
+// resume returns the steps of earlier attempts that a model goes on from, and records that it does. A program gets them
+// from its journal instead.
 func (w *Worker) resume(ctx context.Context, a *attempt) []events.TurnStep {
 	t, r := a.turn, a.turn.recording
-	if !r.stored() || !a.agent.Runner.Traits().Resumes {
+	traits := a.agent.Runner.Traits()
+	switch {
+	case !r.stored() || !traits.Resumes:
+		return nil
+	case traits.Journals:
+		w.openJournal(ctx, a)
 		return nil
 	}
+
+	earlier := w.earlierAttempts(ctx, a)
+	p := steps.Resume(earlier, a.box.m.Tenure.Owner.NodeID())
+	if n := len(p.Steps); n > 0 && p.Steps[n-1].Kind == events.StepAnswer && len(t.AlsoAnswered) > 0 {
+		p.Steps = p.Steps[:n-1] // that answer has not seen the messages that this turn is to answer too
+	}
+	if len(p.Steps) > 0 {
+		r.Add(events.TurnStep{Kind: events.StepResumed, From: p.From, Taken: len(p.Steps)})
+	}
+	r.Progress = p.Steps
+	return p.Steps
+}
+
+// earlierAttempts returns those at the same work, oldest first. Without an answer from the stream there are none, and the turn
+// starts again, knowing its calls.
+func (w *Worker) earlierAttempts(ctx context.Context, a *attempt) []steps.Attempt {
+	t, r := a.turn, a.turn.recording
 	rerun := t.Attempt > 1 || a.continued
 	var earlier []steps.Attempt // also of a first attempt: one that waited was refunded
 	if err := r.records.read(ctx, rerun, func(ctx context.Context) (err error) {
@@ -33,21 +55,19 @@ func (w *Worker) resume(ctx context.Context, a *attempt) []events.TurnStep {
 		earlier, err = r.records.Reader.Work(ctx, t.Seat, t.Events[0].Conversation, t.WorkKey)
 		return err
 	}); err != nil {
-		if rerun && ctx.Err() == nil {
-			a.log.Warn("turn_not_resumed", keyErr, err, "do", "nothing: the model starts the turn again, and is told of its earlier calls")
+		if rerun {
+			a.logNotResumed(ctx, err)
 		}
 		return nil
 	}
-	earlier = slices.DeleteFunc(earlier, func(e steps.Attempt) bool { return !t.sameWork(e) })
-	p := steps.Resume(earlier, a.box.m.Tenure.Owner.NodeID())
-	if n := len(p.Steps); n > 0 && p.Steps[n-1].Kind == events.StepAnswer && len(t.AlsoAnswered) > 0 {
-		p.Steps = p.Steps[:n-1] // that answer has not seen the messages that this turn is to answer too
+
+	return slices.DeleteFunc(earlier, func(e steps.Attempt) bool { return !t.sameWork(e) })
+}
+
+func (a *attempt) logNotResumed(ctx context.Context, err error) {
+	if ctx.Err() == nil {
+		a.log.Warn("turn_not_resumed", keyErr, err, "do", "nothing: the agent starts the turn again, and repeats none of its earlier calls")
 	}
-	if len(p.Steps) > 0 {
-		r.Add(events.TurnStep{Kind: events.StepResumed, From: p.From, Taken: len(p.Steps)})
-	}
-	r.Progress = p.Steps
-	return p.Steps
 }
 
 // sameWork reports whether another attempt had the same mail. Its ids alone do not say so: they can be used again once

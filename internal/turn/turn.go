@@ -282,7 +282,7 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply runner.Reply, er
 		return runner.Reply{}, err
 	}
 	countCalls(fenced.tools, taken)
-	calls := &asking{fenced: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx), flight: t.flight}
+	calls := &asking{fenced: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx), journal: t.Journal, flight: t.flight}
 	defer func() {
 		a.reached = fenced.reached()
 		a.calls = fenced.made()

@@ -35,6 +35,11 @@ func TestMain(m *testing.M) {
 		return
 	}
 
+	if len(os.Args) == 2 && os.Args[1] == askerArg {
+		asker()
+		return
+	}
+
 	chooseTests()
 	fleettest.Main(m)
 }

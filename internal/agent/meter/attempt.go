@@ -99,7 +99,7 @@ func (m *Meter) StartFor(ctx context.Context, seat, workKey string, w Work) (*At
 	count := func() {
 		a.change(func() {
 			a.open = kind.Model
-			a.trusted = kind.Tools && !kind.Model && m.capped(seat, stepCap)
+			a.trusted = kind.Tools && !kind.Model && !kind.Tokens && m.capped(seat, stepCap)
 		})
 	}
 
@@ -255,6 +255,34 @@ func (a *Attempt) AnsweredAt(u *llm.TokenUsage, price *budget.Price) (microUSD i
 		}
 	})
 	return microUSD
+}
+
+// Proxied charges a request that a program has made through the node's model proxy, which has priced it.
+func (a *Attempt) Proxied(used events.Usage) {
+	estimated := used.Unreported > 0
+	used.Unreported = 0
+	a.change(func() {
+		a.tally.AddTotal(used)
+		a.final = true
+		a.gap = a.gap || estimated
+	})
+	a.endStep(!estimated && used.Tokens() > 0)
+}
+
+// Room returns about what the caps leave for the attempt, and its price. It does not wait, and it does not replace Step.
+func (a *Attempt) Room() budget.Headroom {
+	if a == nil {
+		return budget.Headroom{Tokens: budget.MaxAmount, MicroUSD: budget.MaxAmount}
+	}
+
+	gauges, err := a.m.Gauges(a.seat)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err != nil {
+		return budget.Headroom{Price: a.tally.Price}
+	}
+
+	return budget.Headroom{Tokens: budget.Left(gauges, budget.Tokens), MicroUSD: budget.Left(gauges, budget.USD), Price: a.tally.Price}
 }
 
 // Unserved takes back the turn of an attempt that ends because no model or service is available. If one of its requests may have

@@ -43,6 +43,7 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 		Trace   string `json:"traceparent,omitempty"`
 		TTL     int64  `json:"lease_ttl_ms,omitempty"`
 		Folder  string `json:"folder_notice,omitempty"`
+		Journal bool   `json:"journal,omitempty"`
 		Briefing
 		Events    []TriggerEvent  `json:"events"`
 		Thread    json.RawMessage `json:"thread,omitempty"`
@@ -51,7 +52,7 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 		OpenJobs  []OpenJob       `json:"open_jobs,omitempty"`
 		Before    []tool.Past     `json:"before,omitempty"`
 		Resume    *Resume         `json:"resume,omitempty"`
-	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, req.RunID, req.TraceParent, req.LeaseTTL.Milliseconds(), req.FolderNotice, req.Briefing, events, req.Thread, memory, req.Documents, req.OpenJobs, tool.Shown(req.Before), req.Resume})
+	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, req.RunID, req.TraceParent, req.LeaseTTL.Milliseconds(), req.FolderNotice, req.Journal != nil, req.Briefing, events, req.Thread, memory, req.Documents, req.OpenJobs, tool.Shown(req.Before), req.Resume})
 	if err != nil {
 		return nil, fmt.Errorf("the turn of seat %s cannot be written as JSON: %w", req.Seat, err)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/mail/journal"
 )
 
 // TriggerEvent is one constituent of a turn's trigger. The JSON form is the one
@@ -54,13 +55,14 @@ type Request struct {
 	// Recollection is nil if the seat has no memory.
 	Recollection Recollection
 
-	AnswersWriter bool       // Briefing.Readers says no more than that the reply goes to whoever wrote
-	RanBefore     bool       // the cursor has an earlier attempt at its mail, perhaps one that was refunded
-	Rehearsed     bool       // the turn is rehearsed, and has no inbox to wait in
-	Recording     *Recording // nil: the turn has no record
-	Sizing        *Sizing    // nil: nothing follows rate limits
-	About         *About     // nil: what the agent reports about itself is not kept
-	FileReader    FileReader // nil: no file is kept
+	AnswersWriter bool             // Briefing.Readers says no more than that the reply goes to whoever wrote
+	RanBefore     bool             // the cursor has an earlier attempt at its mail, perhaps one that was refunded
+	Rehearsed     bool             // the turn is rehearsed, and has no inbox to wait in
+	Recording     *Recording       // nil: the turn has no record
+	Journal       *journal.Journal // nil unless the runner journals
+	Sizing        *Sizing          // nil: nothing follows rate limits
+	About         *About           // nil: what the agent reports about itself is not kept
+	FileReader    FileReader       // nil: no file is kept
 
 	// A runner sets these in its own copy, for the turn line.
 	RunID, TraceParent string        // of a kept program or a service
@@ -74,6 +76,26 @@ func (r Request) Memory() json.RawMessage {
 		return nil
 	}
 	return r.Remembers()
+}
+
+// An Opening is what an agent is told beside its mail, and what could differ in each attempt.
+type Opening struct {
+	Briefing
+	Thread    json.RawMessage `json:"thread,omitempty"`
+	Memory    json.RawMessage `json:"memory,omitempty"`
+	Documents json.RawMessage `json:"documents,omitempty"`
+	OpenJobs  []OpenJob       `json:"open_jobs,omitempty"`
+}
+
+// Opening returns that of the request.
+func (r Request) Opening() Opening {
+	return Opening{r.Briefing, r.Thread, r.Memory(), r.Documents, r.OpenJobs}
+}
+
+// SetOpening replaces it.
+func (r *Request) SetOpening(o Opening) {
+	r.Briefing, r.Thread, r.Documents, r.OpenJobs = o.Briefing, o.Thread, o.Documents, o.OpenJobs
+	r.Remembers = func() json.RawMessage { return o.Memory }
 }
 
 // Resume is what a turn that asked or suspended hands to the turn that continues its work.
@@ -94,6 +116,7 @@ type Rerun struct {
 	Attempt int            `json:"attempt"`
 	Events  []TriggerEvent `json:"events"`
 	Resume  *Resume        `json:"resume,omitempty"`
+	Since   []string       `json:"since,omitempty"` // the work keys of the turns that have run it again, if they have journals
 }
 
 // Briefing is what the turn line says about the circumstances of an attempt. It changes from turn to turn, so it is

@@ -48,6 +48,8 @@ type Traits struct {
 	UsesModel bool
 	// Resumes says that a run goes on from the recorded steps of an earlier attempt; see Recording.
 	Resumes bool
+	// Journals says that it does so by running a program again from its start; see Request.Journal. Each mail has its own turn.
+	Journals bool
 	// OwnTools says that the agent can act outside without a call, as with a shell; see Calls.Acted.
 	OwnTools bool
 	// ResumesForFree says that the turn on a job's result spends nothing, and so need not wait at a cap.

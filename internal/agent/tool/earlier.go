@@ -206,6 +206,19 @@ func (e *Earlier) use(t Tool, args json.RawMessage, m Match, i int) {
 	}
 }
 
+// Repeated closes the record of a call that a journal has answered with the value that the call returned.
+func (e *Earlier) Repeated(t Tool, args, value json.RawMessage) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	same := SameCall(t.Name, args)
+	i := slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && p.Outcome == events.CallMade })
+	if i < 0 { // the step was stored, and the call's end was not
+		i = slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && p.open() })
+	}
+
+	e.use(t, args, Match{Value: value}, i)
+}
+
 // Unheard opens a call of this run whose result did not arrive: the agent may well try it again.
 func (e *Earlier) Unheard(p Past) {
 	e.mu.Lock()

@@ -51,7 +51,7 @@ func (c *Company) checkBudgets(roles strictyaml.Place) {
 	places, _ := roles.List(maxRoles)
 	for i, r := range c.Roles {
 		r.warnAgent(places[i])
-		r.checkSandboxPrice(places[i])
+		r.checkProxiedPrice(places[i])
 		r.checkLongPrice(places[i])
 		c.warnSeatTools(r, places[i])
 		covers := func(u budget.Unit) bool {
@@ -121,7 +121,7 @@ func readLongPrice(n strictyaml.Place) (_ *budget.Price, above int64) {
 // checkLongPrice warns of a price for long requests on an agent that reports only the sum of its requests.
 func (r Role) checkLongPrice(at strictyaml.Place) {
 	t := r.Runner.Traits()
-	onlySums := t.Tokens && !t.Cost && len(r.Runner.Models()) == 0
+	onlySums := t.Tokens && !t.Cost && len(r.Runner.Models()) == 0 && !r.Runner.Exec.Proxied()
 	if onlySums && r.Price != nil && r.Price.Long != nil {
 		at.Warn("the agent of "+r.Handle+" reports only the sum of a turn's requests, so price.long does not apply to its turns",
 			"if its requests are often long, write the higher rates into price itself")

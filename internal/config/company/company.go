@@ -182,6 +182,12 @@ type ExecSpec struct {
 	KeepAlive time.Duration
 	// Multiplex: one kept program gets all turns, however many run at once.
 	Multiplex bool
+
+	// Provider serves the models that the program asks through the node; see Proxied.
+	Provider Provider
+	Models   []string // that it may ask; nil for any
+	// Journal: a further attempt gets the recorded answers to its requests and calls.
+	Journal bool
 }
 
 // ModelSpec is a language model, which the node that holds the seat asks.

@@ -76,6 +76,7 @@ func readCompany(root strictyaml.Place) Company {
 	c.retention, c.Estate = retention, readEstate(fields, keepVersions)
 	if n, ok := fields.Get("roles"); ok {
 		c.checkDocuments(n)
+		c.checkJournals(n)
 	}
 	c.inheritTimezone()
 	if n, ok := fields.Get("callbacks"); ok {
@@ -246,6 +247,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 		role.MemoryScope = readMemory(memory)
 	}
 	readProgramOf(&role, fields)
+	role.checkExecModel(fields)
 	role.readConcurrency(fields)
 	role.readFailover(fields)
 	role.readSpending(fields)
@@ -262,6 +264,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	role.readBind(fields)
 	role.readApprovalTitles(fields)
 	people.read(&role, fields, named.providers)
+	role.Again = role.Runner.Exec.Journal
 	if broken, has := fields.Get("when_broken"); has {
 		role.Again = readWhenBroken(broken)
 	}

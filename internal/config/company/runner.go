@@ -24,6 +24,7 @@ func (r RunnerSpec) Traits() runners.Traits {
 		name = runners.Echo
 	}
 	if t, ok := runners.Named(name); ok {
+		t.Tokens = t.Tokens || r.Exec.Proxied()
 		return t
 	}
 	return runners.Traits{Program: true, Tools: true}

@@ -103,7 +103,7 @@ const moveStyle = "move it into runner.model, beside the prompt; other runners h
 func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	var r RunnerSpec
 	runnerKinds := runners.Keys()
-	fields, ok := n.FieldsOr(runnerFix, slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex", "opening", "permit", "session", "session_size"})...)
+	fields, ok := n.FieldsOr(runnerFix, slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex", "opening", "permit", "session", "session_size", "model_provider", "models", "journal"})...)
 	if !ok {
 		return r
 	}
@@ -164,6 +164,7 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 		}
 	}
 	r.readOptions(fields, kind)
+	r.readExecModel(fields, kind, providers)
 	return r
 }
 

@@ -65,11 +65,11 @@ func seatKeys() keys {
 			doc("how long the seat [waits for a frozen or cut-off node](../howto/fleet.md#fail-over-in-seconds): `quick` about two seconds, and `patient` the fleet's lease TTL. `model` and `echo` seats are `quick`, and all others `patient`")},
 		{"lease_ttl", duration.unset("none").
 			doc("from `5s` to `1h`. It makes `quick` the default of `failover`. A planned move waits at most this long for a model's turn")},
-		{"when_broken", enum("settle", "again").byDefault("settle").
+		{"when_broken", enum("settle", "again").unset("`settle`, or `again` with a journal").
 			doc("what happens to a turn that fails after an outside call: `settle` records the failure, and `again` [retries the turn](turns.md#retries)")},
 		{"budget", budget().doc("[caps](budgets.md) on this seat, with the keys of `company.budget`")},
 		{"price", price().
-			doc("prices in dollars per million tokens, for usage whose cost is not reported. A `model`, `codex` or `acp` seat under a `usd` cap needs this key, unless each of its models has its own `price`")},
+			doc("prices in dollars per million tokens, for usage whose cost is not reported. A `model`, `codex` or `acp` seat, or one with `model_provider`, under a `usd` cap needs this key, unless each of its models has its own `price`")},
 		{"runner", runner().unset("required for an agent").
 			doc("what does the seat's work: one of `model`, `agent`, `acp`, `cli`, `exec`, `service`, `sandbox` and `echo`")},
 	}

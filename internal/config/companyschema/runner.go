@@ -41,6 +41,12 @@ func runner() node {
 			doc("how long the program [stays for its next turn](exec-protocol.md#keep-the-program-running), or up to what age a [connection to a service](services.md#connections) is reused: 24 hours at most. Only with `exec` and `service`")},
 		{"multiplex", boolean.byDefault(false).
 			doc("one long-running process [serves all turns](exec-protocol.md#multiplex), and so sees every memory scope. Only with `exec` and `keep_alive`")},
+		{"model_provider", scalar.
+			doc("one of `providers`, or `anthropic` or `openai`, which the program [asks through the node](journal.md). Under a `usd` cap it needs the role's `price`. Only with `exec`, and not with `multiplex`")},
+		{"models", oneOrMore(scalar).unset("any").
+			doc("up to 16 models that the program may ask. A request for another goes to the first. Only with `model_provider`")},
+		{"journal", boolean.unset("`true` with `model_provider`").
+			doc("a further attempt [gets the recorded answers](journal.md#the-journal) to its requests and calls. Not with `acts_outside` or `session`, which make `false` the default")},
 		{"opening", boolean.byDefault(true).
 			doc("with `false`, a turn's first line [has no `memory`](exec-protocol.md#turns-without-an-opening). Only with `exec` and `service`")},
 		{"acts_outside", boolean.byDefault(false).

@@ -28,6 +28,7 @@ var samples = []string{
 	`{estate: {max_size: 1GB}, retention: {versions: 1h, turns: 1h, turns_size: 1GB, files_size: 1GB}}`,
 	`roles: [{handle: a, title: t, kind: agent, placement: {node: a}, runner: {echo: {}}}]`,
 	`roles: [{handle: a, placement: {labels: {a: b}}, runner: {exec: [a], timeout: 1m, keep_alive: 1m, multiplex: true, opening: false, acts_outside: true}, concurrency: 2}]`,
+	`roles: [{handle: a, runner: {exec: [a], model_provider: openai, models: [a], journal: false}}]`,
 	`roles: [{handle: a, runner: {sandbox: {}, prompt: a}, sandbox: {command: [a], placement: any, retries: 1}}]`,
 	`roles: [{handle: a, runner: {sandbox: {}}, sandbox: {command: [a], placement: {node: a}}}]`,
 	`roles: [{handle: a, runner: {sandbox: {}}, confine: bwrap, network: none, sandbox: {checkpoint: 1m, setup: [a], cache: 1GB, command: [a]},

@@ -77,6 +77,9 @@ func (a *attempt) rerun() *runner.Rerun {
 
 	r := *t.Rerun
 	r.Attempt += t.Attempt
+	if t.Journal != nil {
+		r.Since = append(slices.Clip(r.Since), t.WorkKey)
+	}
 
 	return &r
 }

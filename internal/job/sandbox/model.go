@@ -100,11 +100,7 @@ func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy
 
 	url := "http://" + proxy.Address().String()
 	program.Env = append(program.Env, "JOB_MODEL_URL="+url)
-	if k.Model.API == company.APIAnthropic {
-		program.Env = append(program.Env, "ANTHROPIC_BASE_URL="+url, "ANTHROPIC_API_KEY="+dummyKey)
-	} else {
-		program.Env = append(program.Env, "OPENAI_BASE_URL="+url+"/v1", "OPENAI_API_KEY="+dummyKey)
-	}
+	program.Env = append(program.Env, k.Model.Env(url, dummyKey)...)
 	program.Env = append(program.Env, assignments(modelNames(*k.Model, k.Ref.Spec.Env, k.inherited))...)
 }
 

@@ -23,10 +23,11 @@ type Recorder struct {
 
 	// Guarded by w.mu.
 	number  int
+	closed  []events.Event // written before pending
 	pending []events.TurnStep
 	extra   []events.Event // written behind them
 	part    string
-	queued  int  // bytes of both
+	queued  int  // bytes of all three
 	listed  bool // it is in w.dirty
 	due     bool // the next write takes them
 
@@ -58,12 +59,25 @@ func (r *Recorder) Add(s events.TurnStep) {
 	if s.Kind == events.StepAnswer && r.barred.Load() {
 		s.Final = true
 	}
+	if s.Kind == events.StepCall && r.barred.Load() {
+		s.Digest = ""
+	}
 
 	if r.w == nil {
 		r.collect(s)
 	} else {
 		r.w.add(r, s, events.PartSteps)
 	}
+}
+
+// HasSecret reports whether the record would remove something from a text.
+func (r *Recorder) HasSecret(text []byte) bool {
+	if r == nil || r.w == nil || r.w.Hider == nil {
+		return false
+	}
+	hide := r.w.Hider()
+
+	return hide != nil && hide(string(text)) != string(text)
 }
 
 // BarResume keeps later attempts from going on from the rounds that follow. Each round says so itself, because a crash leaves no end.

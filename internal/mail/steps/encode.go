@@ -2,6 +2,7 @@ package steps
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 
@@ -21,7 +22,7 @@ const (
 )
 
 func size(s events.TurnStep) int {
-	return stepFrame + len(s.Text) + len(s.Error) + len(s.Input) + len(s.Output) + len(s.Message)
+	return stepFrame + len(s.Text) + len(s.Error) + len(s.Input) + len(s.Output) + len(s.Message) + base64.StdEncoding.EncodedLen(len(s.Body))
 }
 
 // encode returns the messages that hold e, without secrets. hide may be nil.
@@ -39,7 +40,7 @@ func encode(e events.Event, hide func(string) string, write func(events.Event) (
 		return []events.Write{w}, nil
 	}
 	for i, s := range record.Steps { // first, since a cut could leave half of a secret
-		if record.Steps[i] = redact(s, hide); s.Kind == events.StepMail {
+		if record.Steps[i] = redact(s, hide); s.Kind == events.StepMail || s.Kind == events.StepOpening {
 			record.Steps[i] = cut(record.Steps[i], maxMessage)
 		} else {
 			record.Steps[i] = cut(record.Steps[i], MaxValue)
@@ -80,6 +81,9 @@ func redact(s events.TurnStep, hide func(string) string) events.TurnStep {
 			*value, s.Redacted = json.RawMessage(hidden), true
 		}
 	}
+	if s.Redacted {
+		s.Body = nil
+	}
 	return s
 }
 
@@ -97,7 +101,11 @@ func cut(s events.TurnStep, limit int) events.TurnStep {
 			*value = nil
 		} else if len(*value) > limit || events.ValidData(*value) != nil {
 			*value, _ = json.Marshal(fit(string(*value), limit)) // a string always encodes
+			s.Digest = ""                                        // it is not what the agent read
 		}
+	}
+	if len(s.Body) > 2*limit {
+		s.Body, s.Cut = nil, true
 	}
 	return s
 }

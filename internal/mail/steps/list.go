@@ -110,6 +110,7 @@ func (r Reader) window(ctx context.Context, filter string, from, below uint64) (
 		if e, ok := r.decode(m); ok && len(e.Steps) > 0 {
 			s := e.Steps[len(e.Steps)-1]
 			s.Text, s.Input, s.Output, s.Message, s.Error = "", nil, nil, nil, Shorten(s.Error, 1<<10)
+			s.Body = nil
 			e.Steps = []events.TurnStep{s}
 			found = append(found, placed{e, m.Seq})
 		}

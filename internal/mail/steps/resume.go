@@ -18,7 +18,8 @@ type Progress struct {
 // which has recorded how many it took.
 func Resume(earlier []Attempt, node string) Progress {
 	unusable := func(a Attempt, s events.TurnStep) bool {
-		return s.Cut || s.Redacted || s.Final || s.Local && a.Owner.NodeID() != node
+		start, _ := a.Step(events.StepStarted)
+		return start.Program || !a.Usable(s, node) // the role had another runner then
 	}
 	for i, a := range slices.Backward(earlier) {
 		if end, _ := a.End(); end.Final {
@@ -29,6 +30,12 @@ func Resume(earlier []Attempt, node string) Progress {
 		}
 	}
 	return Progress{}
+}
+
+// Usable reports whether an attempt on a node can go on from a step of a.
+func (a Attempt) Usable(s events.TurnStep, node string) bool {
+	elsewhere := s.Local && a.Owner.NodeID() != node
+	return !s.Cut && !s.Redacted && !s.Final && !elsewhere
 }
 
 // Rounds returns the whole rounds of the last of some attempts at one piece of work, with those that it has inherited.

@@ -84,8 +84,25 @@ func (w *Writer) add(r *Recorder, s events.TurnStep, part string) {
 	}
 	r.number, r.part = r.number+1, part
 	r.due = r.due || s.Kind == events.StepEnded // so that no later attempt is stored before it
-	if s.Number = r.number; (s.Number <= maxSteps || s.Kind == events.StepEnded) && w.admit(r, size(s)) {
+	s.Number = r.number
+	if (s.Number > maxSteps && s.Kind != events.StepEnded) || !w.admit(r, size(s)) {
+		return
+	}
+
+	if s.Kind != events.StepOpening {
 		r.pending = append(r.pending, s)
+		return
+	}
+	r.close(part)
+	r.pending = append(r.pending, s)
+	r.close(events.PartOpening)
+}
+
+// close makes a record of the pending steps. The caller holds w.mu.
+func (r *Recorder) close(part string) {
+	if e := r.head; len(r.pending) > 0 {
+		e.Part, e.Steps = part, r.pending
+		r.closed, r.pending = append(r.closed, e), nil
 	}
 }
 
@@ -224,12 +241,10 @@ func (w *Writer) take(everything bool) (all []events.Event, written chan struct{
 		if !everything && !w.allDue && !r.due {
 			return false
 		}
-		if e := r.head; len(r.pending) > 0 {
-			e.Part, e.Steps = r.part, r.pending
-			all = append(all, e)
-		}
+		r.close(r.part)
+		all = append(all, r.closed...)
 		all, w.queued = append(all, r.extra...), w.queued-r.queued
-		r.pending, r.extra, r.queued, r.listed, r.due = nil, nil, 0, false, false
+		r.closed, r.extra, r.queued, r.listed, r.due = nil, nil, 0, false, false
 		return true
 	})
 	written, w.written, w.allDue = w.written, make(chan struct{}), false

@@ -15,13 +15,15 @@ import (
 
 var (
 	errExhausted = errors.New("this launch has used the room that was left in its budget, or in its sender's allowance; raise that limit, or wait until it resets")
-	errSealed    = errors.New("this launch is ending, or has had an answer that was too long to count")
+	errSealed    = errors.New("this launch or turn is ending, or has had an answer that was too long to count")
 )
 
 // An account decides which requests a launch may make. From its admission on, a request is either open or in settled.
 type account struct {
 	room  budget.Headroom
 	store func(budget.Count) error // called under mu, so that totals are stored in order
+	// metered says that a Turn refuses requests. Beyond the room, they go one at a time, so that it can.
+	metered bool
 
 	mu        sync.Mutex
 	settled   budget.Tally
@@ -79,6 +81,9 @@ func (a *account) tryAdmit(q *request) (again <-chan struct{}, _ error) {
 	switch {
 	case a.sealed:
 		return nil, errSealed
+	case a.metered && len(a.open) == 0:
+	case a.metered && a.room.Exhausted(a.total()):
+		return a.changed, nil
 	case a.room.Exhausted(a.settled.Total()), a.part.Full:
 		a.exhausted = true
 		return nil, errExhausted

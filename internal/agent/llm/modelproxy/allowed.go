@@ -206,7 +206,7 @@ func (a *allowed) someTools(f *filter, value []byte) error {
 		return err
 	}
 	if bytes.HasSuffix(f.out, []byte("[]")) && bytes.ContainsRune(value, '{') {
-		return errors.New("none may run at the provider; use tools that run in the sandbox")
+		return errors.New("none may run at the provider; use tools that the agent runs itself")
 	}
 	return nil
 }

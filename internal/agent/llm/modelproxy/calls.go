@@ -86,7 +86,8 @@ type awaited struct {
 // A recorder turns a launch's answers and results into steps. It calls record under mu, so that a call's result never
 // comes before its answer.
 type recorder struct {
-	record func(Step) // nil if nothing is recorded
+	record      func(Step) // nil if nothing is recorded
+	answersOnly bool
 
 	mu       sync.Mutex
 	calls    int       // so far
@@ -100,6 +101,9 @@ func (r *recorder) answer(step Step) {
 	defer r.mu.Unlock()
 
 	r.record(step)
+	if r.answersOnly {
+		return
+	}
 
 	ended := time.Now()
 	for _, call := range step.Called {

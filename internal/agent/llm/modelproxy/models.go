@@ -20,7 +20,7 @@ func (f *filter) chooseModel(request object, models []string) (err error) {
 		f.note("asked %s in place of %.60q", models[0], name)
 		request["model"], err = plainjson.Marshal(models[0])
 	case searching.MatchString(name):
-		err = fmt.Errorf("the model %.60q might search the web; to allow it, list it in sandbox.models", name)
+		err = fmt.Errorf("the model %.60q might search the web; to allow it, list it under models, beside model_provider", name)
 	}
 
 	return err
@@ -36,8 +36,11 @@ func (p *Proxy) models() []string {
 }
 
 // pinModel keeps a launch whose role has a price, but lists no models, to the first model that is offered tools. So what
-// those tools run cannot ask a dearer one.
+// those tools run cannot ask a dearer one. The program of a Turn runs no code that a model wrote, and may well use several.
 func (p *Proxy) pinModel(q request) {
+	if p.deps.Turn != nil {
+		return
+	}
 	if p.cfg.Room.Price != nil && len(p.cfg.Models) == 0 && !q.free && bytes.Contains(q.body, []byte(`"tools":[{`)) {
 		p.pinned.CompareAndSwap(nil, new(q.model))
 	}

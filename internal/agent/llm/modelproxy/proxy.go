@@ -1,5 +1,5 @@
 // Package modelproxy lets a sandbox's command ask a model without holding the key. The proxy attaches the key, counts the
-// tokens, and refuses further requests once the launch has used its room.
+// tokens, and refuses further requests once the launch has used its room. It does the same for the program of a [Turn].
 //
 // The command is not trusted. A request counts at an estimate before it is sent, and only its answer can change that.
 // The proxy reads on for some minutes if the command hangs up.
@@ -77,6 +77,8 @@ type Deps struct {
 	Changed func(how string)
 	// Record, which may be nil, gets the launch's steps in order. It must not wait.
 	Record func(Step)
+	// Turn is nil for a launch. It needs Record.
+	Turn Turn
 }
 
 // A Proxy serves one launch. It is safe for concurrent use. Close ends its goroutines.
@@ -98,11 +100,11 @@ type Proxy struct {
 func New(ctx context.Context, cfg Config, deps Deps) *Proxy {
 	p := &Proxy{
 		account: account{
-			room: cfg.Room, store: deps.Store, settled: budget.Tally{Price: cfg.Room.Price},
+			room: cfg.Room, metered: deps.Turn != nil, store: deps.Store, settled: budget.Tally{Price: cfg.Room.Price},
 			open: map[*request]struct{}{}, changed: make(chan struct{}),
 		},
 		cfg: cfg, deps: deps, hide: secret.Hide(cfg.Secrets...), slots: make(chan struct{}, maxRequests),
-		steps: recorder{record: deps.Record},
+		steps: recorder{record: deps.Record, answersOnly: deps.Turn != nil},
 	}
 	if !cfg.Room.Divided {
 		p.part = budget.Whole
@@ -169,7 +171,7 @@ type reply struct {
 func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	to, found := routes[r.URL.EscapedPath()]
 	q := &request{route: to, began: time.Now()}
-	if !found || to.api != p.cfg.API || r.Method != http.MethodPost {
+	if !found || p.address(to.api) == "" || r.Method != http.MethodPost {
 		err := refusedError{fmt.Errorf("only POSTs that generate, compact or count tokens in the protocol %s pass", p.cfg.API), http.StatusForbidden}
 		if found && r.Method == http.MethodPost {
 			p.recordFailure(q, charge{}, err)
@@ -184,10 +186,13 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, context.Cause(r.Context())
 	}
 
-	if err := p.accept(r, q); err != nil {
+	recorded, err := p.accept(r, q)
+	if err != nil {
 		p.recordFailure(q, charge{}, err)
+	}
+	if err != nil || recorded != nil {
 		<-p.slots
-		return nil, err
+		return recorded, err
 	}
 
 	replies := make(chan reply, 1)
@@ -200,30 +205,35 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// accept reads a request into q, records the results that it brings, and opens it in the account.
-func (p *Proxy) accept(r *http.Request, q *request) (err error) {
+// accept reads a request into q, and returns its recorded answer. If there is none, it records the results that the request
+// brings, and opens it in the account.
+func (p *Proxy) accept(r *http.Request, q *request) (recorded *http.Response, err error) {
 	var body []byte
 	if r.Body != nil {
 		body, err = io.ReadAll(io.LimitReader(r.Body, maxBody+1))
 	}
 	switch {
 	case err != nil:
-		return err
+		return nil, err
 	case len(body) > maxBody:
-		return refusedError{fmt.Errorf("a request may have %d bytes at most", maxBody), http.StatusRequestEntityTooLarge}
+		return nil, refusedError{fmt.Errorf("a request may have %d bytes at most", maxBody), http.StatusRequestEntityTooLarge}
+	}
+
+	if recorded := p.replay(q, body); recorded != nil {
+		return recorded, nil
 	}
 
 	var h *history
-	if p.steps.record != nil && !q.free {
+	if p.steps.record != nil && !q.free && p.deps.Turn == nil {
 		h = newHistory()
 	}
 
 	read, err := readRequest(q.route, p.models(), body, h)
 	if err != nil {
-		return refusedError{err, http.StatusBadRequest}
+		return nil, refusedError{err, http.StatusBadRequest}
 	}
 
-	read.began = q.began
+	read.began, read.question = q.began, q.question
 	*q = read
 	p.steps.results(h)
 
@@ -232,14 +242,16 @@ func (p *Proxy) accept(r *http.Request, q *request) (err error) {
 		p.deps.Changed(how)
 	}
 
-	err = p.admit(r.Context(), q)
-	if errors.Is(err, errExhausted) {
-		err = refusedError{err, http.StatusPaymentRequired}
-	} else if errors.Is(err, errSealed) {
-		err = refusedError{err, http.StatusBadGateway}
+	switch err := p.admit(r.Context(), q); {
+	case errors.Is(err, errExhausted):
+		return nil, refusedError{err, http.StatusPaymentRequired}
+	case errors.Is(err, errSealed):
+		return nil, refusedError{err, http.StatusBadGateway}
+	case err != nil:
+		return nil, err
 	}
 
-	return err
+	return nil, p.admitToTurn(r.Context(), q)
 }
 
 // exchange sends an open request, passes the answer on while the command listens, and settles the request. It sends
@@ -276,9 +288,9 @@ func (p *Proxy) exchange(r *http.Request, q *request, replies chan<- reply) {
 	defer context.AfterFunc(ctx, hangUp)()
 	replies <- reply{response: &http.Response{StatusCode: response.StatusCode, Header: p.passing(response.Header, answerHeaders), Body: body, ContentLength: -1}}
 
-	lines := &lineWriter{to: pipe, hide: p.hide}
-	from := &lateTee{from: response.Body, to: lines}
+	lines := &lineWriter{to: pipe, hide: func(lines string) string { return p.shown(q, lines) }}
 	script := p.transcribe(q, response.StatusCode)
+	from := &lateTee{from: script.tee(response.Body), to: lines}
 	read := readAnswer(q.api, from, script)
 	script.end(read) // before it is settled, so that Close waits for it
 
@@ -296,8 +308,8 @@ func (p *Proxy) exchange(r *http.Request, q *request, replies chan<- reply) {
 
 // send follows no redirect. Of the command's URL, it takes only Anthropic's switch for beta features.
 func (p *Proxy) send(ctx context.Context, r *http.Request, q *request) (*http.Response, error) {
-	address, query, _ := strings.Cut(p.cfg.URL, "?")
-	out, err := http.NewRequestWithContext(ctx, http.MethodPost, address+q.suffix, bytes.NewReader(q.body))
+	_, query, _ := strings.Cut(p.cfg.URL, "?")
+	out, err := http.NewRequestWithContext(ctx, http.MethodPost, p.address(q.api)+q.suffix, bytes.NewReader(q.body))
 	if err != nil {
 		return nil, err
 	}
@@ -312,6 +324,27 @@ func (p *Proxy) send(ctx context.Context, r *http.Request, q *request) (*http.Re
 
 	return p.deps.Transport.RoundTrip(out)
 }
+
+// shown returns whole lines of an answer as the command gets them. A client that has not asked for the usage would fail on a
+// chunk without choices.
+func (p *Proxy) shown(q *request, lines string) string {
+	if !q.unasked || !noChoices.MatchString(lines) {
+		return p.hide(lines)
+	}
+
+	var kept strings.Builder
+	for line := range strings.Lines(lines) {
+		var chunk struct{ Choices, Usage, Error json.RawMessage }
+		_ = json.Unmarshal([]byte(strings.TrimPrefix(line, "data:")), &chunk) // other lines pass
+		if string(chunk.Choices) != "[]" || chunk.Usage == nil || chunk.Error != nil {
+			kept.WriteString(line)
+		}
+	}
+
+	return p.hide(kept.String())
+}
+
+var noChoices = lazy.Regexp(`"choices": ?\[\]`)
 
 // passing returns the headers with those names, without secrets.
 func (p *Proxy) passing(all http.Header, names *lazy.Pattern) http.Header {

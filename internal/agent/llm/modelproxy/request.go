@@ -44,10 +44,13 @@ var outputLimits = map[string][]string{
 // A request is what the proxy sends on.
 type request struct {
 	route
-	began time.Time
-	model string
-	body  []byte
-	notes []string // how body differs from what the command sent
+	began    time.Time
+	question string // see Step; "" for a launch
+	model    string
+	body     []byte
+	notes    []string // how body differs from what the command sent
+	// unasked says that the stream will have a chunk with the usage, which the command has not asked for.
+	unasked bool
 	// estimate is what it counts as until its answer says more.
 	estimate budget.Report
 }
@@ -66,7 +69,13 @@ func readRequest(to route, models []string, body []byte, h *history) (request, e
 	if members.has("stream") && !streams {
 		return request{}, errors.New("write stream as true or false")
 	}
+	var unasked bool
 	if to.api == company.APIChat && streams {
+		var options struct {
+			Usage bool `json:"include_usage"`
+		}
+		_ = json.Unmarshal(members["stream_options"], &options) // anything else asks for nothing
+		unasked = !options.Usage
 		members["stream_options"] = []byte(`{"include_usage":true}`)
 	}
 
@@ -81,7 +90,7 @@ func readRequest(to route, models []string, body []byte, h *history) (request, e
 		return request{}, errors.New("tool_choice names the shell; add one to tools whose environment has the type local")
 	}
 
-	r := request{route: to, model: textOf(members["model"]), body: f.out, notes: f.notes}
+	r := request{route: to, model: textOf(members["model"]), body: f.out, notes: f.notes, unasked: unasked}
 	if !to.free {
 		r.estimate = budget.Report{Input: tokensIn(len(body)), Output: outputLimit(to.api, members)}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	_ "github.com/seat-tenure/tenure/internal/agent/llm" // sets answer.NewAssembler
 	"github.com/seat-tenure/tenure/internal/agent/llm/answer"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
+	"github.com/seat-tenure/tenure/internal/mail/journal"
 )
 
 // A Step is an answer, or the result of one of its calls, as the proxy saw it: whole, unnumbered and with any secrets.
@@ -20,6 +22,11 @@ type Step struct {
 	events.TurnStep
 	Called []Call // by an answer
 	Result string // of a call that has not failed
+
+	// Of a whole answer to a Turn.
+	Question  string // is the same for each request that may get this answer
+	Sent      []byte // as the program has got it; nil if that is too long to keep
+	Assembled []byte // the same, as it would be without streaming
 }
 
 // A Call is a tool that the model wants called.
@@ -79,6 +86,7 @@ type transcript struct {
 	body     []byte           // if it is not
 	failure  string           // the first that the provider has reported
 	recorded bool
+	sent     []byte // for a Turn; it stops growing beyond journal.MaxBody
 }
 
 func (p *Proxy) transcribe(q *request, status int) *transcript {
@@ -87,6 +95,23 @@ func (p *Proxy) transcribe(q *request, status int) *transcript {
 	}
 
 	return &transcript{proxy: p, request: q, status: status}
+}
+
+// tee returns a reader of the answer that keeps a copy, if the request has a question.
+func (t *transcript) tee(answer io.Reader) io.Reader {
+	if t == nil || t.request.question == "" {
+		return answer
+	}
+
+	return io.TeeReader(answer, t)
+}
+
+func (t *transcript) Write(p []byte) (int, error) {
+	if len(t.sent) <= journal.MaxBody {
+		t.sent = append(t.sent, p...)
+	}
+
+	return len(p), nil
 }
 
 // addEvent takes an event that r has read. At the last one it records the step, because the agent goes on without waiting
@@ -146,6 +171,9 @@ func (t *transcript) end(r reading) {
 		}
 	}
 	step.Calls = len(step.Called)
+	if step.Error == "" && t.sent != nil && len(t.sent) <= journal.MaxBody {
+		step.Question, step.Sent, step.Assembled = t.request.question, []byte(t.proxy.shown(t.request, string(t.sent))), body
+	}
 
 	t.proxy.steps.answer(step)
 }

@@ -11,9 +11,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
 	"github.com/seat-tenure/tenure/internal/agent/runner/session"
+	"github.com/seat-tenure/tenure/internal/agent/tool/gateway"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/internal/mail/preview"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
@@ -62,7 +64,10 @@ type Exec struct {
 	Slots *Programs
 	// Sessions says that each conversation has a folder of its own; see the type Sessions.
 	Sessions bool
+	// Model is the zero value unless Env gives the program a model.
+	Model Model
 
+	model    *gateway.ModelRoute      // nil without a model
 	env      Env                      // set by Run
 	token    func(text string) string // removes the token of the run; nil: it has none
 	home     subprocess.Home
@@ -81,6 +86,8 @@ type Env struct {
 	Vars []string                 // NAME=value
 	Hide func(text string) string // removes the role's secrets from what the program writes; nil: it has none
 	User *subprocess.User         // runs the program, in folders of its own; nil: the node's user
+	// Model is what the program asks through the node; nil for none. Its Room is not set.
+	Model *modelproxy.Config
 }
 
 // stdioVariable tells an SDK, as soon as it is imported, that stdin and stdout carry the protocol. It can then divert
@@ -212,6 +219,11 @@ func (e Exec) Run(ctx context.Context, req runner.Request, calls runner.Calls) (
 	if err != nil {
 		return runner.Reply{}, err
 	}
+
+	e = e.withModel()
+	defer e.model.Close()
+	defer e.serveModel(ctx, req, calls)(&reply, &err)
+
 	c, err := e.speaking().start(ctx, req)
 	if err != nil {
 		return runner.Reply{}, err
@@ -250,7 +262,10 @@ func (e Exec) limit() time.Duration {
 
 // Traits implements runner.Runner.
 func (e Exec) Traits() runner.Traits {
-	return runner.Traits{Name: e.String(), Longest: subprocess.StartLimit + e.limit() + runner.AbandonFor, Reports: true, Check: e.Check}
+	return runner.Traits{
+		Name: e.String(), Longest: subprocess.StartLimit + e.limit() + runner.AbandonFor, Reports: true, Check: e.Check,
+		Resumes: e.Model.Journal, Journals: e.Model.Journal,
+	}
 }
 
 // String names the program.

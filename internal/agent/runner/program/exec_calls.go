@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/mail/journal"
 )
 
 // nameListTools names the call by which a program asks for the seat's tools.
@@ -18,12 +19,13 @@ const nameListTools = "list_tools"
 // programCalls does the calls of one turn of a program.
 type programCalls struct {
 	charging
-	tools []tool.Tool
-	files *fetchedFiles // nil unless the agent is a service
+	tools   []tool.Tool
+	journal *journal.Journal // nil for none
+	files   *fetchedFiles    // nil unless the agent is a service
 }
 
 func callsOfProgram(req runner.Request, calls runner.Calls) *programCalls {
-	return &programCalls{charging: charging{Calls: calls}, tools: req.Tools}
+	return &programCalls{charging: charging{Calls: calls}, tools: req.Tools, journal: req.Journal}
 }
 
 // answer makes a call, and returns its result line and its error. run is "" unless the program is multiplexed.
@@ -32,7 +34,9 @@ func (c *programCalls) answer(ctx context.Context, run string, l Line) (result [
 	switch {
 	case l.Tool == nameListTools:
 		c.ListedTools()
-		value, err = listTools(c.tools)
+		value, err = c.listedTools()
+	case l.Tool == nameStep:
+		value, err = c.step(ctx, l.Args)
 	case l.Tool == nameFetchAttachment && c.files != nil:
 		value, err = c.files.fetch(ctx, l.Args)
 	case l.Tool == tool.NameConfirm:

@@ -106,6 +106,7 @@ func (k KeptExec) launch(ctx context.Context, e Exec, req runner.Request, key pr
 	defer func() {
 		if err != nil {
 			e.home.Close()
+			e.model.Close()
 			at.release()
 		}
 	}()
@@ -117,6 +118,7 @@ func (k KeptExec) launch(ctx context.Context, e Exec, req runner.Request, key pr
 	if e, err = e.withFolders(key.scope != "", nil); err != nil {
 		return nil, err
 	}
+	e = e.withModel()
 	p := &keptProgram{
 		slot: at, key: key, exec: e, current: k.Current, taken: make(chan struct{}), done: make(chan struct{}),
 		log: cmp.Or(e.Log, slog.New(slog.DiscardHandler)).With(keySeat, req.Seat, keyEpoch, req.Epoch),
@@ -137,7 +139,7 @@ func (k KeptExec) launch(ctx context.Context, e Exec, req runner.Request, key pr
 }
 
 func (e Env) fingerprint() string {
-	return fmt.Sprintf("%q %v", slices.Sorted(slices.Values(e.Vars)), e.User)
+	return fmt.Sprintf("%q %v %v", slices.Sorted(slices.Values(e.Vars)), e.User, e.Model)
 }
 
 // watchSecrets retires an idle program once its secrets have changed or cannot be read: its next turn may be a day away.
@@ -158,9 +160,10 @@ func (k KeptExec) watchSecrets(p *keptProgram) {
 var errMissedTurn = errors.New("the program exited after its last turn")
 
 // converse has p do one turn, and then keeps or ends it.
-func (k KeptExec) converse(ctx context.Context, p *keptProgram, req runner.Request, first []byte, calls runner.Calls) (runner.Reply, error) {
+func (k KeptExec) converse(ctx context.Context, p *keptProgram, req runner.Request, first []byte, calls runner.Calls) (reply runner.Reply, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, k.limit(), errTimeout)
 	defer cancel()
+	defer p.exec.serveModel(ctx, req, calls)(&reply, &err)
 	kept := false
 	defer func() { // also when calls panics
 		if !kept {
@@ -181,7 +184,7 @@ func (k KeptExec) converse(ctx context.Context, p *keptProgram, req runner.Reque
 		p.keep(k.KeepAlive)
 		return runner.Reply{JSON: v.reply, Did: v.did}, nil
 	}
-	reply, err := k.conclude(ctx, &t, v)
+	reply, err = k.conclude(ctx, &t, v)
 	if err == nil || ctx.Err() != nil || errors.Is(err, subprocess.ErrAlive) {
 		return reply, err
 	}

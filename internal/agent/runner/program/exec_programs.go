@@ -356,6 +356,7 @@ func (p *keptProgram) end(ctx context.Context, how subprocess.Farewell) error {
 	err := endProgram(ctx, p.child, how)
 	p.watcher.Wait()
 	p.exec.home.Close()
+	p.exec.model.Close()
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if s.kept = slices.DeleteFunc(s.kept, func(other *keptProgram) bool { return other == p }); s.shared == p {

@@ -1,5 +1,6 @@
 // Package gateway gives agents such as Claude Code the tools of their seat, as an MCP server on this
 // machine. Each turn has its own token, which ends with the turn. After that the agent can call nothing.
+// It also takes the requests of programs that ask their model through the node.
 //
 // A Gateway may be used from several goroutines.
 package gateway
@@ -37,6 +38,8 @@ type Gateway struct {
 
 	mu    sync.Mutex
 	turns map[[sha256.Size]byte]*Session // by the token's hash; guarded by mu
+
+	models sync.Map // *ModelRoute, by the token's hash
 }
 
 // New returns the gateway that listens there.
@@ -57,6 +60,7 @@ func (g *Gateway) Serve(ctx context.Context) error {
 		func(r *http.Request) *mcp.Server { return r.Context().Value(inTurn{}).(*Session).server },
 		&mcp.StreamableHTTPOptions{Stateless: true},
 	))))
+	mux.HandleFunc("/v1/", g.serveModel)
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: headerFor, BaseContext: func(net.Listener) context.Context { return context.WithoutCancel(ctx) }}
 	var closing sync.WaitGroup
 	defer closing.Wait()

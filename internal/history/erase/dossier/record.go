@@ -40,7 +40,9 @@ func (w *writer) recordOf(ctx context.Context, seat string, m events.Message) (r
 	case events.MailParked:
 		r.Data = w.storedMail(events.Message{Subject: w.Subjects.Mail(e.Handle, e.Mailbox), Header: e.Header, Data: e.Data})
 	case events.TurnRecorded:
-		r.Data = w.turn(e)
+		if e.Part != events.PartOpening { // it may be another customer's that quotes her, or hers that quotes another
+			r.Data = w.turn(e)
+		}
 	case events.JobRecorded:
 		r.Data, err = w.job(ctx, e)
 	case events.JobPartStored: // its job's record has the value
@@ -93,6 +95,7 @@ func (w *writer) mail(m events.Mail) mailRecord {
 // what the seat remembers of other customers. Her own part of that has records of its own.
 func (w *writer) turn(e events.TurnRecorded) events.TurnRecorded {
 	for i, step := range e.Steps {
+		e.Steps[i].Body = nil // the step has the answer in a form that people can read
 		var mail struct{ Attachments []events.Attachment }
 		if step.Kind == events.StepMail && json.Unmarshal(step.Input, &mail) == nil {
 			w.noteNames(mail.Attachments)

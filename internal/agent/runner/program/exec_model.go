@@ -1,0 +1,130 @@
+package program
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/seat-tenure/tenure/aggregates/budget"
+	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
+	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/tool/gateway"
+	"github.com/seat-tenure/tenure/internal/config/secret"
+	"github.com/seat-tenure/tenure/internal/lib/egress"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
+	"github.com/seat-tenure/tenure/internal/mail/journal"
+	"github.com/seat-tenure/tenure/internal/mail/steps"
+)
+
+// answerGrace is how long the model's answers are still read after the program's turn, so that they are counted exactly.
+const answerGrace = 2 * time.Second
+
+// A Model lets a program ask a model through the node, which keeps the key and counts the tokens. Env.Model says which.
+type Model struct {
+	Gateway   *gateway.Gateway
+	Transport http.RoundTripper
+	Journal   bool // see runner.Traits.Journals
+}
+
+// withModel gives a program that is about to start its way to the model. Close e.model once the program has ended.
+func (e Exec) withModel() Exec {
+	if e.env.Model == nil {
+		return e
+	}
+
+	e = e.reaching(e.Model.Gateway)
+	e.model = e.Model.Gateway.OpenModel()
+	e.token = secret.Hide(e.model.Token)
+	e.env.Vars = append(slices.Clip(e.env.Vars), e.env.Model.Env("http://"+e.Model.Gateway.Addr(), e.model.Token)...)
+
+	return e
+}
+
+// serveModel answers the program's requests during one run. Defer end with the run's results: it waits for the requests
+// under way, and turns the run into a wait if a cap has refused one. Whatever the program has made of that refusal is no reply.
+func (e Exec) serveModel(ctx context.Context, req runner.Request, calls runner.Calls) (end func(*runner.Reply, *error)) {
+	if e.model == nil {
+		return func(*runner.Reply, *error) {}
+	}
+
+	m := &modelTurn{journal: req.Journal, recorder: steps.From(ctx), meter: meter.From(ctx), fence: calls.FenceOfTenure}
+	notes := &egress.Refusals{Hide: subprocess.Hide{e.env.Hide, e.token}, Report: func(what, _ string) { e.wrote(req)("tenure: the model proxy "+what, false) }}
+	cfg := *e.env.Model
+	cfg.Room = m.meter.Room()
+	proxy := modelproxy.New(ctx, cfg, modelproxy.Deps{
+		Transport: e.Model.Transport, Turn: m, Record: m.record,
+		Store:   func(budget.Count) error { return nil }, // the meter has each step's
+		Refused: func(path, why string) { notes.Add("refused a request for "+path+": "+why, "") },
+		Changed: func(how string) { notes.Add(how, "") },
+	})
+	stop := e.model.Serve(proxy)
+
+	return func(reply *runner.Reply, err *error) {
+		stop()
+		proxy.Close(answerGrace)
+		if noRoom := m.noRoom.Load(); noRoom != nil && !calls.Suspended() {
+			*reply = runner.Reply{}
+			*err = errors.Join(noRoom, *err)
+		}
+	}
+}
+
+// modelTurn implements modelproxy.Turn.
+type modelTurn struct {
+	journal  *journal.Journal
+	recorder *steps.Recorder
+	meter    *meter.Attempt
+	fence    func() error
+
+	stepping sync.Mutex // the meter admits an attempt's steps one at a time
+	noRoom   atomic.Pointer[meter.NoRoomError]
+}
+
+func (m *modelTurn) Replay(question string) (answer []byte, found bool) {
+	s, found := m.journal.Replay(question)
+	if !found {
+		return nil, false
+	}
+	answer, err := journal.Unpack(s.Body)
+
+	return answer, err == nil
+}
+
+func (m *modelTurn) Admit(ctx context.Context) error {
+	m.journal.AwaitAnswers(ctx)
+
+	m.stepping.Lock()
+	defer m.stepping.Unlock()
+	err := m.meter.Step(ctx)
+	if noRoom, is := errors.AsType[*meter.NoRoomError](err); is && ctx.Err() == nil {
+		m.noRoom.CompareAndSwap(nil, noRoom)
+	}
+	if err != nil {
+		return err
+	}
+
+	return m.fence()
+}
+
+// record charges an answer, and keeps it. The program gets the answer's end only afterwards, so its next request meets the charge.
+func (m *modelTurn) record(s modelproxy.Step) {
+	m.meter.Proxied(s.Usage)
+	if len(s.Called) > 0 {
+		s.Input, _ = json.Marshal(s.Called) // the inputs are JSON
+	}
+
+	// The record cannot remove a secret from a packed answer, and an answer without its secret would be another.
+	if m.journal == nil || s.Sent == nil || m.recorder.HasSecret(s.Assembled) {
+		m.recorder.Add(s.TurnStep)
+		return
+	}
+
+	s.Body = journal.Pack(s.Sent)
+	m.journal.Record(s.Question, s.TurnStep)
+}

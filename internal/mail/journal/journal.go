@@ -1,0 +1,175 @@
+// Package journal lets a program go on where it stopped. Each attempt runs the program from its start, and answers its
+// requests and calls from the steps that earlier attempts have recorded.
+//
+// A step is found by what was asked and by how often that was asked before, never by its position. So the program never gets
+// the answer to a question that it has not asked.
+//
+// The journal only saves requests. It may lack any step, so the rows of calls alone prevent a second effect; see tool.Earlier.
+package journal
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"sync"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/mail/steps"
+)
+
+// Recorded has the steps that a new attempt can use, by their digest.
+type Recorded map[string]events.TurnStep
+
+// Fold returns what an attempt on a node can use of the earlier attempts at its work, which are oldest first.
+func Fold(earlier []steps.Attempt, node string) Recorded {
+	all := Recorded{}
+	for _, a := range earlier {
+		for _, s := range a.Steps {
+			switch {
+			case s.Digest == "":
+			case s.Kind == events.StepEnded, !a.Usable(s, node):
+				delete(all, s.Digest)
+			default:
+				all[s.Digest] = s
+			}
+		}
+	}
+
+	return all
+}
+
+// A Journal serves one attempt. It is safe for concurrent use. A nil Journal has no steps, and keeps none.
+type Journal struct {
+	recorder *steps.Recorder
+
+	mu                  sync.Mutex     // guards what follows, and keeps the steps in the order of their digests
+	unused              Recorded       // of earlier attempts
+	answered            map[string]int // how often each question has been, from the record or anew
+	newest              string         // see Suspect
+	stored              func(context.Context)
+	continued, diverged bool
+}
+
+// New returns the journal of an attempt, which takes over recorded, and adds new steps to the recorder.
+func New(recorded Recorded, recorder *steps.Recorder) *Journal {
+	return &Journal{recorder: recorder, unused: recorded, answered: map[string]int{}, continued: len(recorded) > 0, stored: func(context.Context) {}}
+}
+
+// next returns the digest of a question's next answer. The caller holds mu.
+func (j *Journal) next(question string) string {
+	return events.DigestAll(question, strconv.Itoa(j.answered[question]+1))
+}
+
+// Replay returns the recorded answer to a question. If there is none, the caller finds one, and passes it to Record.
+func (j *Journal) Replay(question string) (_ events.TurnStep, found bool) {
+	if j == nil {
+		return events.TurnStep{}, false
+	}
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	s, found := j.unused[j.next(question)]
+	j.newest = s.Digest
+	if found {
+		j.answered[question]++
+		delete(j.unused, s.Digest)
+	}
+
+	return s, found
+}
+
+// Record adds a step to the record as the next answer to a question.
+func (j *Journal) Record(question string, s events.TurnStep) {
+	if j == nil {
+		return
+	}
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	s.Digest = j.next(question)
+	j.answered[question]++
+	j.newest = s.Digest
+	delete(j.unused, s.Digest)
+
+	j.recorder.Add(s)
+	if s.Kind == events.StepAnswer { // it was paid for, so it does not wait for other steps
+		j.stored = j.recorder.BeginSync()
+	}
+}
+
+// AwaitAnswers waits briefly until the model's answers so far are stored. So a crash costs only the requests under way.
+func (j *Journal) AwaitAnswers(ctx context.Context) {
+	if j == nil {
+		return
+	}
+
+	j.mu.Lock()
+	stored := j.stored
+	j.mu.Unlock()
+	stored(ctx)
+}
+
+// Sync waits briefly until all steps so far are stored. Without them, the next attempt might not arrive at the same call.
+func (j *Journal) Sync(ctx context.Context) {
+	if j != nil {
+		j.recorder.Sync(ctx)
+	}
+}
+
+// Acted says that the newest step stands for an effect, and so is no suspect.
+func (j *Journal) Acted() {
+	if j == nil {
+		return
+	}
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.newest = ""
+}
+
+// Suspect returns the digest of the answer or read on which a program that fails now may have failed, or "". The next attempt
+// must not get that step, or it would fail in the same way.
+func (j *Journal) Suspect() string {
+	if j == nil {
+		return ""
+	}
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	return j.newest
+}
+
+// Diverge records, once, that the attempt has left the record. A first attempt has none to leave.
+func (j *Journal) Diverge(why string) {
+	if j == nil {
+		return
+	}
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.continued && !j.diverged {
+		j.diverged = true
+		j.recorder.Add(events.TurnStep{Kind: events.StepDiverged, Text: why})
+	}
+}
+
+// Finish is called when the program has ended by itself. It has diverged if it has left answers of its model unused.
+func (j *Journal) Finish() {
+	if j == nil {
+		return
+	}
+
+	j.mu.Lock()
+	unused := 0
+	for _, s := range j.unused {
+		if s.Kind == events.StepAnswer {
+			unused++
+		}
+	}
+	j.mu.Unlock()
+
+	if unused > 0 {
+		j.Diverge(fmt.Sprintf("the program did not ask again for %d of the model's recorded answers; see whether its prompts have a time or another value that changes", unused))
+	}
+}

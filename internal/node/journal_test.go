@@ -1,0 +1,306 @@
+package node_test
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/node"
+)
+
+const journalDoc = `company: {name: Shop}
+roles:
+  - {handle: ada, kind: human}
+  - {handle: support, supervisor: ada, memory: {scope: seat}, runner: {exec: [agent], model_provider: openai}}
+`
+
+// A journalDesk has a program that takes the steps which its mail lists, and replies with all that it has read. Nothing that it
+// asks has the same answer twice.
+type journalDesk struct {
+	*frontDesk
+	mu    sync.Mutex
+	done  []string // what was really asked or made
+	once  map[string]bool
+	lines []string // its openings
+}
+
+func atJournalDesk(t *testing.T, test func(*testing.T, *journalDesk)) {
+	t.Helper()
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		d := &journalDesk{frontDesk: &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t, doc: journalDoc}, once: map[string]bool{}}
+		d.start("a")
+		test(t, d)
+		d.Advance(time.Second)
+		d.graphql(`{audit {legal}}`, `"legal":true`)
+	})
+}
+
+func (d *journalDesk) start(id string) {
+	shop := func(name string, outside bool) tool.Tool {
+		t := tool.New("shop__"+name, "Of the shop.", outside, func(context.Context, tool.Call, refundReason) (any, error) {
+			return json.RawMessage(`{"content":[{"type":"text","text":"` + d.do(name) + `"}]}`), nil
+		})
+		t.Hints = json.RawMessage(`{}`)
+
+		return t
+	}
+	d.node = boot(d.t, d.Fleet, id, []byte(d.doc), func(g *node.Given) {
+		g.Runner = func(company.Role) runner.Runner { return d }
+		g.Tools = []tool.Tool{shop("pay", true), shop("read", false)}
+	})
+	d.Until(func() bool { return d.node.held() == 1 })
+}
+
+func (d *journalDesk) do(what string) (result string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.done = append(d.done, what)
+
+	return fmt.Sprint(what, len(d.done))
+}
+
+func (d *journalDesk) first(what string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	before := d.once[what]
+	d.once[what] = true
+
+	return !before
+}
+
+func (*journalDesk) Traits() runner.Traits { return runner.Traits{Resumes: true, Journals: true} }
+
+func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
+	var mail struct{ Text string }
+	_ = json.Unmarshal(req.Events[0].Data, &mail)
+	opening, _ := json.Marshal(req.Opening())
+	d.mu.Lock()
+	d.lines = append(d.lines, string(opening))
+	d.mu.Unlock()
+
+	var read []string
+	call := func(name, why string) {
+		value, err := calls.Call(ctx, "", name, fmt.Appendf(nil, `{"why":%q}`, why))
+		var result struct{ Content []struct{ Text string } }
+		_ = json.Unmarshal(value, &result)
+		for _, part := range result.Content {
+			read = append(read, part.Text)
+		}
+		if err != nil {
+			read = append(read, "error")
+		}
+	}
+	for step := range strings.FieldsSeq(mail.Text) {
+		switch verb, _, _ := strings.Cut(step, "#"); verb {
+		case "ask", "clock":
+			question := fmt.Sprint(read, map[string]any{"clock": time.Now()}[verb])
+			s, found := req.Journal.Replay(question)
+			if !found {
+				s = events.TurnStep{Kind: events.StepAnswer, Text: d.do("ask")}
+				req.Journal.Record(question, s)
+			}
+			read = append(read, s.Text)
+		case "read", "missing":
+			call("shop__"+verb, "")
+		case "pay":
+			call("shop__pay", strings.Join(read, " "))
+		case "same":
+			call("shop__pay", "")
+		case "note":
+			_, _ = calls.Call(ctx, "", "remember", []byte(`{"text":"zelda likes apples"}`))
+		case "fail":
+			if d.first(step) {
+				return runner.Reply{}, errors.New("an exception")
+			}
+		case "hang":
+			if d.first(step) {
+				<-ctx.Done()
+				return runner.Reply{}, context.Cause(ctx)
+			}
+		}
+	}
+
+	return runner.Reply{JSON: fmt.Appendf(nil, "%q", strings.Join(read, " "))}, nil
+}
+
+func (d *journalDesk) write(id, sender, text string) {
+	d.t.Helper()
+	m := events.Mail{
+		Handle: "support", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Time: time.Now(), Conversation: cmp.Or(sender, "c"),
+		Sender: "email:" + cmp.Or(sender, "ann") + "@c.example", Data: fmt.Appendf(nil, `{"text":%q}`, text),
+	}
+	if _, err := d.Op.Send(d.t.Context(), m); err != nil {
+		d.t.Fatal(err)
+	}
+}
+
+func (d *journalDesk) crash(next string) {
+	d.Advance(2 * time.Second)
+	d.node.twin.Kill()
+	d.start(next)
+}
+
+func (d *journalDesk) completion(id string) (c events.TurnCompleted) {
+	d.t.Helper()
+	d.Until(func() (done bool) {
+		c, done, _ = d.Op.Completed(d.t.Context(), "support", id)
+		return done
+	})
+
+	return c
+}
+
+func (d *journalDesk) expect(id, reply, done string) {
+	d.t.Helper()
+	c := d.completion(id)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if string(c.Reply) != `"`+reply+`"` || strings.Join(d.done, " ") != done {
+		d.t.Errorf("%s has the reply %s %s after %q, want %q after %q", id, c.Reply, c.Why, d.done, reply, done)
+	}
+}
+
+func (d *journalDesk) diverged(id string) bool {
+	d.Advance(time.Second)
+	return strings.Contains(d.graphql(fmt.Sprintf(`{turnRecord(handle: "support", eventId: %q) {steps {kind}}}`, id), ".*")[0], "diverged")
+}
+
+func TestAJournalTakesAProgramBackToItsPlace(t *testing.T) {
+	atJournalDesk(t, func(t *testing.T, d *journalDesk) {
+		d.write("m", "", "ask read read missing ask pay same hang#1 ask same read hang#2 pay")
+		d.crash("b")
+		d.crash("c")
+
+		d.expect("m", "ask1 read2 read3 error ask4 pay5 pay6 ask7 pay8 read9 pay10", "ask read read ask pay pay ask pay read pay")
+		if len(slices.Compact(slices.Clone(d.lines))) != 1 || d.diverged("m") {
+			t.Errorf("it has diverged, or its openings differ: %q", d.lines)
+		}
+	})
+}
+
+func TestARetryLacksOnlyWhatTheProgramMayHaveFailedOn(t *testing.T) {
+	for steps, want := range map[string][2]string{
+		"ask ask fail":          {"ask1 ask3", "ask ask ask"},
+		"ask read fail":         {"ask1 read3", "ask read read"},
+		"read ask pay fail":     {"read1 ask2 pay3", "read ask pay"},
+		"pay ask fail ask":      {"pay1 ask3 ask4", "pay ask ask ask"},
+		"ask pay fail#1 fail#2": {"ask1 pay2", "ask pay"},
+	} {
+		t.Run(steps, func(t *testing.T) {
+			atJournalDesk(t, func(_ *testing.T, d *journalDesk) {
+				d.write("m", "", steps)
+				d.expect("m", want[0], want[1])
+			})
+		})
+	}
+}
+
+func TestAProgramThatLeavesItsJournalRepeatsNoEffect(t *testing.T) {
+	atJournalDesk(t, func(t *testing.T, d *journalDesk) {
+		d.write("m", "", "read clock pay hang")
+		d.crash("b")
+		next := d.completion("m").Next
+		if !d.diverged("m") || strings.Join(d.done, " ") != "read ask pay ask" {
+			t.Errorf("it has done %q, and its record may not say diverged", d.done)
+		}
+
+		d.decide(`denyJob(id: %q, reason: "it was made")`)
+		if c := d.completion(next); !strings.HasPrefix(string(c.Reply), `"read1 ask5 pay3`) || strings.Join(d.done, " ") != "read ask pay ask ask" {
+			t.Errorf("after the denial it has replied %s, and done %q", c.Reply, d.done)
+		}
+	})
+}
+
+func TestUnusedAnswersShowAsDiverged(t *testing.T) {
+	atJournalDesk(t, func(t *testing.T, d *journalDesk) {
+		d.write("m", "", "clock hang")
+		d.crash("b")
+		if d.expect("m", "ask2", "ask ask"); !d.diverged("m") {
+			t.Error("the record does not say diverged")
+		}
+	})
+}
+
+func TestEachMailHasAJournalOfItsOwn(t *testing.T) {
+	atJournalDesk(t, func(_ *testing.T, d *journalDesk) {
+		for _, id := range []string{"1", "2", "3"} {
+			d.write(id, "", "ask hang read")
+		}
+		d.crash("b")
+
+		const all = "ask read ask read ask read"
+		d.expect("3", "ask5 read6", all)
+		d.expect("2", "ask3 read4", all)
+		d.expect("1", "ask1 read2", all)
+	})
+}
+
+func TestMailWithAReusedIDGetsNoRecordedAnswer(t *testing.T) {
+	atJournalDesk(t, func(_ *testing.T, d *journalDesk) {
+		var fails strings.Builder
+		for i := range runner.MaxAttempts {
+			fmt.Fprint(&fails, " fail#", i)
+		}
+		d.write("m", "", "ask read"+fails.String())
+		d.Advance(12 * time.Hour)
+		(&shopDesk{frontDesk: d.frontDesk}).decideAnns("dropParked")
+		d.Advance(time.Hour)
+
+		d.write("m", "", "ask read"+fails.String())
+		d.expect("m", "ask27 read28", "ask"+strings.Repeat(" read", runner.MaxAttempts)+" ask read")
+	})
+}
+
+func TestAnErasureRemovesHerJournalAndTheOpeningsThatQuoteHer(t *testing.T) {
+	atJournalDesk(t, func(t *testing.T, d *journalDesk) {
+		d.write("before", "carl", "ask")
+		d.completion("before")
+		d.write("hers", "zelda", "note ask")
+		d.completion("hers")
+		d.write("his", "boris", "apples ask")
+		d.completion("his")
+		d.Advance(time.Second)
+
+		kinds := func() string {
+			has := map[string][]events.StepKind{}
+			for _, r := range d.History(events.StreamTurns) {
+				e, _ := r.Event.(events.TurnRecorded)
+				for _, s := range e.Steps {
+					if s.Digest != "" {
+						has[e.Conversation] = append(has[e.Conversation], s.Kind)
+					}
+				}
+			}
+
+			return fmt.Sprint(has)
+		}
+		if got := kinds(); got != "map[boris:[opening answer] carl:[opening answer] zelda:[opening call answer]]" || !strings.Contains(d.lines[2], "zelda") {
+			t.Fatalf("the journals are %s, and his opening is %s", got, d.lines[2])
+		}
+
+		files, _ := (&sagaShop{t: t, nodes: map[string]*hosted{"a": d.node}}).exportSender("email:zelda@c.example")
+		if records := files["records.json"]; strings.Contains(records, "boris") || !strings.Contains(records, "ask3") {
+			t.Errorf("her export has his opening, or lacks her answer: %s", records)
+		}
+
+		d.graphql(`mutation {erase(sender: "zelda@c.example", reason: "asked") {id}}`, "era-")
+		d.Advance(time.Minute)
+		if got := kinds(); got != "map[boris:[answer] carl:[opening answer]]" {
+			t.Errorf("the erasure has left %s", got)
+		}
+	})
+}

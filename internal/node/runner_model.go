@@ -1,0 +1,48 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
+	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/secret"
+)
+
+// withModel adds a program's provider to what read returns, and keeps the provider's secrets out of the program's variables.
+func withModel(read func(context.Context) (program.Env, error), spec company.ExecSpec, providers *provider.Pool) func(context.Context) (program.Env, error) {
+	return func(ctx context.Context) (program.Env, error) {
+		env, err := read(ctx)
+		if err != nil {
+			return env, err
+		}
+		access, err := providers.Access(ctx, spec.Provider)
+		if err != nil {
+			return env, err
+		}
+
+		hide := secret.Hide(access.Secrets...)
+		for _, entry := range env.Vars {
+			if name, value, _ := strings.Cut(entry, "="); hide(value) != value {
+				return env, fmt.Errorf("%s would give the program a secret of the provider %s; remove it from env", name, spec.Provider.Name)
+			}
+		}
+
+		var emptied []string // a program that is not isolated gets the node's variables
+		for _, entry := range os.Environ() {
+			if name, value, _ := strings.Cut(entry, "="); slices.Contains(access.Secrets, strings.TrimSpace(value)) {
+				emptied = append(emptied, name+"=")
+			}
+		}
+
+		env.Vars = append(emptied, env.Vars...)
+		env.Model = &modelproxy.Config{API: spec.Provider.API, URL: access.URL, Header: access.Header, Secrets: access.Secrets, Models: spec.Models}
+
+		return env, nil
+	}
+}

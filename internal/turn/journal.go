@@ -1,0 +1,144 @@
+package turn
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/mail/journal"
+	"github.com/seat-tenure/tenure/internal/mail/steps"
+)
+
+// openJournal gives a program's turn its journal, and makes the turn what it was in the first attempt.
+func (w *Worker) openJournal(ctx context.Context, a *attempt) {
+	t, r := a.turn, a.turn.recording
+	earlier := slices.DeleteFunc(w.earlierAttempts(ctx, a), func(e steps.Attempt) bool { return !hadMail(e, t.Events) })
+	earlier = append(w.attemptsBeforeRerun(ctx, a), earlier...)
+	recorded := journal.Fold(earlier, a.box.m.Tenure.Owner.NodeID())
+	if len(recorded) > 0 {
+		r.Add(events.TurnStep{Kind: events.StepResumed, From: earlier[len(earlier)-1].Run, Taken: len(recorded)})
+	}
+
+	t.Journal = journal.New(recorded, r.Recorder)
+	t.fixOpening()
+	t.Journal.Acted() // a program that fails at once has not failed on its opening
+}
+
+// hadMail reports whether an attempt's record proves that it was at this very mail, and not at another with its id and words.
+func hadMail(e steps.Attempt, mail []runner.TriggerEvent) bool {
+	var had runner.TriggerEvent
+	s, _ := e.Step(events.StepMail)
+
+	return len(mail) == 1 && json.Unmarshal(s.Input, &had) == nil && had.ID == mail[0].ID && had.Time.Equal(mail[0].Time)
+}
+
+// attemptsBeforeRerun returns the attempts of the turns that this one runs again after a person's decision, oldest first.
+func (w *Worker) attemptsBeforeRerun(ctx context.Context, a *attempt) (all []steps.Attempt) {
+	t, records := a.turn, a.turn.recording.records
+	if t.Rerun == nil {
+		return nil
+	}
+
+	for i, key := range append([]string{t.Rerun.WorkKey}, t.Rerun.Since...) {
+		conversation := t.Events[0].Conversation
+		if i == 0 {
+			conversation = t.Rerun.Events[0].Conversation
+		}
+
+		var attempts []steps.Attempt
+		err := records.read(ctx, true, func(ctx context.Context) (err error) {
+			attempts, err = records.Reader.Work(ctx, t.Seat, conversation, key)
+			return err
+		})
+		if err != nil {
+			a.logNotResumed(ctx, err)
+			return all
+		}
+
+		// The later keys are made from the ids of this work's jobs, but a sender has chosen the first.
+		all = append(all, slices.DeleteFunc(attempts, func(e steps.Attempt) bool {
+			return !slices.Equal(e.Chains, t.chains()) || i == 0 && !hadMail(e, t.Rerun.Events)
+		})...)
+	}
+
+	return all
+}
+
+// fixOpening replaces the turn's opening by the recorded one, or else records it.
+func (t *Turn) fixOpening() {
+	const question = "opening"
+	var opening runner.Opening
+	s, found := t.Journal.Replay(question)
+	if found && json.Unmarshal(s.Output, &opening) == nil && json.Unmarshal(s.Input, &t.Quoted) == nil {
+		t.SetOpening(opening)
+		t.Shown = slices.DeleteFunc(slices.Clone(t.Quoted), func(id events.RowID) bool {
+			kind, _, _ := id.Split()
+			return kind == events.KindSkill
+		})
+
+		return
+	}
+
+	s = events.TurnStep{Kind: events.StepOpening}
+	s.Output, _ = json.Marshal(t.Opening()) // the turn's line has the same values, and reports one that is not JSON
+	s.Input, _ = json.Marshal(t.Quoted)     // texts always encode
+	t.Journal.Record(question, s)
+}
+
+// replay answers a call from the journal. It is not made, recorded or counted against a limit again.
+func (a *asking) replay(question string) (_ events.TurnStep, found bool) {
+	if a.journal == nil || a.over.Load() {
+		return events.TurnStep{}, false
+	}
+	s, found := a.journal.Replay(question)
+	if !found {
+		return s, false
+	}
+
+	countCalls(a.tools, []events.TurnStep{s})
+	if t, _ := a.tools.Find(s.Tool); s.Outcome == string(events.CallMade) {
+		a.fenced.earlier.Repeated(t, s.Input, s.Output)
+	}
+	a.noteEffect(s)
+
+	return s, true
+}
+
+// resultOf returns what the call of a step has returned.
+func resultOf(s events.TurnStep) (json.RawMessage, error) {
+	if s.Outcome != string(events.CallMade) {
+		return nil, errors.New(s.Error)
+	}
+
+	return s.Output, nil
+}
+
+// record adds a call's step to the record, and to the journal if the agent goes on from its result.
+func (a *asking) record(question string, s events.TurnStep) {
+	if a.journal == nil || s.Final {
+		a.recorder.Add(s)
+		return
+	}
+
+	a.journal.Record(question, s)
+	a.noteEffect(s)
+}
+
+// noteEffect tells the journal if a step's call has acted.
+func (a *asking) noteEffect(s events.TurnStep) {
+	if t, _ := a.tools.Find(s.Tool); t.Recorded() && s.Outcome == string(events.CallMade) {
+		a.journal.Acted()
+	}
+}
+
+// noteDoubt tells the journal if a call is held up because the attempt has not repeated another call of its tool.
+func (a *asking) noteDoubt(t tool.Tool, args json.RawMessage, open []tool.Past) {
+	same := tool.SameCall(t.Name, args)
+	if !slices.ContainsFunc(open, func(p tool.Past) bool { return p.Same == same }) {
+		a.journal.Diverge("the program called " + t.Name + " with other arguments than an earlier attempt did, so a person decides whether that is a repeat")
+	}
+}
