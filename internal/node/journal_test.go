@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/history/audit"
 	"github.com/seat-tenure/tenure/internal/node"
 )
 
@@ -45,7 +46,10 @@ func atJournalDesk(t *testing.T, test func(*testing.T, *journalDesk)) {
 		d.start("a")
 		test(t, d)
 		d.Advance(time.Second)
-		d.graphql(`{audit {legal}}`, `"legal":true`)
+		history := strings.TrimPrefix(d.api("GET /events", "", `(?s)200 .*`)[0], "200 ")
+		if report, err := audit.Check(strings.NewReader(history)); err != nil || !report.OK() {
+			t.Errorf("the audit: %v %+v", err, report)
+		}
 	})
 }
 
@@ -293,7 +297,7 @@ func TestAnErasureRemovesHerJournalAndTheOpeningsThatQuoteHer(t *testing.T) {
 		}
 
 		files, _ := (&sagaShop{t: t, nodes: map[string]*hosted{"a": d.node}}).exportSender("email:zelda@c.example")
-		if records := files["records.json"]; strings.Contains(records, "boris") || !strings.Contains(records, "ask3") {
+		if records := files["records.json"]; strings.Contains(records, "boris") || !strings.Contains(records, "ask2") {
 			t.Errorf("her export has his opening, or lacks her answer: %s", records)
 		}
 

@@ -34,7 +34,7 @@ func (k *keepingTurn) Replay(question string) ([]byte, bool) {
 func (k *keepingTurn) Admit(context.Context) error { return k.refusal }
 
 func (k *keepingTurn) proxy(t testing.TB, api, url string, room budget.Headroom, to http.RoundTripper) *modelproxy.Proxy {
-	return modelproxy.New(t.Context(), modelproxy.Config{API: api, URL: url, Secrets: []string{key}, Room: room}, modelproxy.Deps{
+	return modelproxy.New(t.Context(), modelproxy.Config{API: api, URL: url, Header: http.Header{"Anthropic-Version": {"2023-06-01"}}, Secrets: []string{key}, Room: room}, modelproxy.Deps{
 		Transport: to, Turn: k, Store: func(budget.Count) error { return nil }, Refused: func(string, string) {}, Changed: func(string) {},
 		Record: func(s modelproxy.Step) {
 			if s.Sent != nil {
