@@ -96,6 +96,7 @@ func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.
 	d.lines = append(d.lines, string(opening))
 	d.mu.Unlock()
 
+	calls.ListedTools()
 	var read []string
 	call := func(name, why string) {
 		value, err := calls.Call(ctx, "", name, fmt.Appendf(nil, `{"why":%q}`, why))
@@ -122,6 +123,8 @@ func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.
 			call("shop__"+verb, "")
 		case "pay":
 			call("shop__pay", strings.Join(read, " "))
+		case "reworded":
+			call("shop__pay", fmt.Sprint(req.Attempt == 1))
 		case "same":
 			call("shop__pay", "")
 		case "note":
@@ -200,6 +203,8 @@ func TestARetryLacksOnlyWhatTheProgramMayHaveFailedOn(t *testing.T) {
 	for steps, want := range map[string][2]string{
 		"ask ask fail":          {"ask1 ask3", "ask ask ask"},
 		"ask read fail":         {"ask1 read3", "ask read read"},
+		"ask missing fail":      {"ask2 error", "ask ask"},
+		"ask pay missing fail":  {"ask1 pay2 error", "ask pay"},
 		"read ask pay fail":     {"read1 ask2 pay3", "read ask pay"},
 		"pay ask fail ask":      {"pay1 ask3 ask4", "pay ask ask ask"},
 		"ask pay fail#1 fail#2": {"ask1 pay2", "ask pay"},
@@ -225,6 +230,22 @@ func TestAProgramThatLeavesItsJournalRepeatsNoEffect(t *testing.T) {
 		d.decide(`denyJob(id: %q, reason: "it was made")`)
 		if c := d.completion(next); !strings.HasPrefix(string(c.Reply), `"read1 ask5 pay3`) || strings.Join(d.done, " ") != "read ask pay ask ask" {
 			t.Errorf("after the denial it has replied %s, and done %q", c.Reply, d.done)
+		}
+	})
+}
+
+// The denial vouches for one call. Its replay must use that up, or the second payment would pass for made.
+func TestAReplayedRepeatStandsForOneCall(t *testing.T) {
+	atJournalDesk(t, func(t *testing.T, d *journalDesk) {
+		d.write("m", "", "ask reworded hang#1 hang#2 reworded")
+		d.crash("b")
+		next := d.completion("m").Next
+		d.Advance(time.Second)
+		d.decide(`denyJob(id: %q, reason: "it was made")`)
+		d.crash("c")
+
+		if c := d.completion(next); c.Next == "" || strings.Join(d.done, " ") != "ask pay" {
+			t.Errorf("no person decides about the second payment: it has replied %s, and done %q", c.Reply, d.done)
 		}
 	})
 }

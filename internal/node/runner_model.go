@@ -2,26 +2,30 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
-	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
 	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/secret"
 )
 
 // withModel adds a program's provider to what read returns, and keeps the provider's secrets out of the program's variables.
-func withModel(read func(context.Context) (program.Env, error), spec company.ExecSpec, providers *provider.Pool) func(context.Context) (program.Env, error) {
+func (r runners) withModel(read func(context.Context) (program.Env, error), spec company.ExecSpec) func(context.Context) (program.Env, error) {
 	return func(ctx context.Context) (program.Env, error) {
+		if r.n.Gateway == nil {
+			return program.Env{}, errors.New("this node has no gateway, through which the program could ask its model")
+		}
+
 		env, err := read(ctx)
 		if err != nil {
 			return env, err
 		}
-		access, err := providers.Access(ctx, spec.Provider)
+		access, err := r.providers.Access(ctx, spec.Provider)
 		if err != nil {
 			return env, err
 		}

@@ -67,7 +67,7 @@ func (r runners) execRunner(role company.Role) runner.Runner {
 	exec := r.program(role)
 	exec.Program, exec.Timeout = role.Runner.Exec.Program, role.Runner.Exec.Timeout
 	if spec := role.Runner.Exec; spec.Proxied() {
-		exec.Env = withModel(exec.Env, spec, r.providers)
+		exec.Env = r.withModel(exec.Env, spec)
 		exec.Model = program.Model{Gateway: r.n.Gateway, Transport: cmp.Or(r.providers.Transport, provider.Transport()), Journal: spec.Journal}
 	}
 

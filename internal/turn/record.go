@@ -173,7 +173,7 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 		t.Journal.Finish()
 	}
 	if failed {
-		end.Digest = t.Journal.Suspect()
+		end.Digest = t.Journal.Suspects()
 	}
 	r.End(end, failed)
 	if a.agent.Runner.Traits().Resumes {

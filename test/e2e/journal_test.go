@@ -46,6 +46,9 @@ func asker() {
 				text, _ := io.ReadAll(answer.Body)
 				answer.Body.Close()
 				read += string(text)
+				if answer.StatusCode != http.StatusOK {
+					call("remember", `{"text":"The model is out of order."}`)
+				}
 			}
 		}
 
@@ -139,6 +142,9 @@ func TestACapStopsAProgramThatNeverCharges(t *testing.T) {
 	})
 	if n := s.requests.Load(); n != 2 {
 		t.Errorf("the model had %d requests under a cap of two", n)
+	}
+	if s.stored("The model is out of order.") {
+		t.Error("the program has made a call after the refusal")
 	}
 
 	s.must(nil, "company", "apply", s.company(100, ""), "--reason", "test")

@@ -264,25 +264,27 @@ func (a *Attempt) Proxied(used events.Usage) {
 	a.change(func() {
 		a.tally.AddTotal(used)
 		a.final = true
+		a.answered = a.answered || used.Tokens() > 0
 		a.gap = a.gap || estimated
 	})
 	a.endStep(!estimated && used.Tokens() > 0)
 }
 
-// Room returns about what the caps leave for the attempt, and its price. It does not wait, and it does not replace Step.
+// Room returns about what the caps leave for each turn that the seat may run, and its price. It does not wait, and it does not replace Step.
 func (a *Attempt) Room() budget.Headroom {
 	if a == nil {
 		return budget.Headroom{Tokens: budget.MaxAmount, MicroUSD: budget.MaxAmount}
 	}
 
 	gauges, err := a.m.Gauges(a.seat)
+	turns := int64(a.m.Concurrency(a.seat))
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if err != nil {
 		return budget.Headroom{Price: a.tally.Price}
 	}
 
-	return budget.Headroom{Tokens: budget.Left(gauges, budget.Tokens), MicroUSD: budget.Left(gauges, budget.USD), Price: a.tally.Price}
+	return budget.Headroom{Tokens: budget.Left(gauges, budget.Tokens) / turns, MicroUSD: budget.Left(gauges, budget.USD) / turns, Price: a.tally.Price}
 }
 
 // Unserved takes back the turn of an attempt that ends because no model or service is available. If one of its requests may have

@@ -216,7 +216,11 @@ func (e *Earlier) Repeated(t Tool, args, value json.RawMessage) {
 		i = slices.IndexFunc(e.left, func(p Past) bool { return p.Same == same && p.open() })
 	}
 
-	e.use(t, args, Match{Value: value}, i)
+	m := Match{Value: value}
+	if i < 0 { // the call may have repeated another in other words
+		m, i = e.reworded(t, args)
+	}
+	e.use(t, args, m, i)
 }
 
 // Unheard opens a call of this run whose result did not arrive: the agent may well try it again.

@@ -73,6 +73,9 @@ func holderSecrets(r company.Role) []string {
 	if r.Sandbox != nil && r.Sandbox.Repository != nil {
 		names = append(names, r.Sandbox.Repository.Token, r.Sandbox.Repository.AppKey)
 	}
+	if r.Runner.Exec.Proxied() {
+		names = append(names, r.Runner.Exec.Provider.Key)
+	}
 	for _, m := range r.Runner.Models() {
 		names = append(names, m.Provider.Key)
 	}

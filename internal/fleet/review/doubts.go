@@ -65,6 +65,9 @@ func needs(r company.Role) []any {
 		[]any{runner.Traits().Name, runner.Exec.Program, runner.Agent.Name, runner.Agent.Command, runner.Agent.Env, runner.Settings()},
 	}
 
+	if runner.Exec.Proxied() {
+		all = append(all, runner.Exec.Provider)
+	}
 	for _, m := range runner.Models() {
 		all = append(all, m.Provider)
 	}

@@ -65,7 +65,8 @@ func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 
 // runsAgain reports whether the agent is to get this turn again after the decision; see runner.Rerun.
 func (a *attempt) runsAgain(e turn.TurnEnd) bool {
-	return a.doubt.Only && e.Reply.Messages == nil && !a.turn.Rewords && !a.turn.ListedTools
+	readsResult := a.turn.Rewords || (a.turn.ListedTools && a.turn.Journal == nil) // with a journal, its model goes on from the call
+	return a.doubt.Only && e.Reply.Messages == nil && !readsResult
 }
 
 // rerun returns what the agent was given in this turn.

@@ -11,6 +11,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/seat-tenure/tenure/events"
@@ -27,7 +28,11 @@ func Fold(earlier []steps.Attempt, node string) Recorded {
 		for _, s := range a.Steps {
 			switch {
 			case s.Digest == "":
-			case s.Kind == events.StepEnded, !a.Usable(s, node):
+			case s.Kind == events.StepEnded:
+				for suspect := range strings.FieldsSeq(s.Digest) {
+					delete(all, suspect)
+				}
+			case !a.Usable(s, node):
 				delete(all, s.Digest)
 			default:
 				all[s.Digest] = s
@@ -42,12 +47,14 @@ func Fold(earlier []steps.Attempt, node string) Recorded {
 type Journal struct {
 	recorder *steps.Recorder
 
-	mu                  sync.Mutex     // guards what follows, and keeps the steps in the order of their digests
-	unused              Recorded       // of earlier attempts
-	answered            map[string]int // how often each question has been, from the record or anew
-	newest              string         // see Suspect
-	stored              func(context.Context)
-	continued, diverged bool
+	mu        sync.Mutex     // guards what follows, and keeps the steps in the order of their digests
+	unused    Recorded       // of earlier attempts
+	answered  map[string]int // how often each question has been, from the record or anew
+	suspects  string         // see Suspects
+	answer    string         // the digest of the model's newest answer, unless something has acted since
+	stored    func(context.Context)
+	continued bool // an earlier attempt has left steps
+	diverged  bool
 }
 
 // New returns the journal of an attempt, which takes over recorded, and adds new steps to the recorder.
@@ -60,6 +67,19 @@ func (j *Journal) next(question string) string {
 	return events.DigestAll(question, strconv.Itoa(j.answered[question]+1))
 }
 
+// use notes that the program gets a step as the answer to a question. The caller holds mu.
+func (j *Journal) use(question string, s events.TurnStep) {
+	j.answered[question]++
+	delete(j.unused, s.Digest)
+
+	j.suspects = s.Digest
+	if s.Kind == events.StepAnswer {
+		j.answer = s.Digest
+	} else if s.Error != "" && j.answer != "" { // the model may have chosen bad arguments
+		j.suspects += " " + j.answer
+	}
+}
+
 // Replay returns the recorded answer to a question. If there is none, the caller finds one, and passes it to Record.
 func (j *Journal) Replay(question string) (_ events.TurnStep, found bool) {
 	if j == nil {
@@ -69,10 +89,10 @@ func (j *Journal) Replay(question string) (_ events.TurnStep, found bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	s, found := j.unused[j.next(question)]
-	j.newest = s.Digest
 	if found {
-		j.answered[question]++
-		delete(j.unused, s.Digest)
+		j.use(question, s)
+	} else {
+		j.suspects = "" // if no answer comes, that is what the program fails on
 	}
 
 	return s, found
@@ -87,9 +107,7 @@ func (j *Journal) Record(question string, s events.TurnStep) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	s.Digest = j.next(question)
-	j.answered[question]++
-	j.newest = s.Digest
-	delete(j.unused, s.Digest)
+	j.use(question, s)
 
 	j.recorder.Add(s)
 	if s.Kind == events.StepAnswer { // it was paid for, so it does not wait for other steps
@@ -98,6 +116,7 @@ func (j *Journal) Record(question string, s events.TurnStep) {
 }
 
 // AwaitAnswers waits briefly until the model's answers so far are stored. So a crash costs only the requests under way.
+// The other steps are stored meanwhile.
 func (j *Journal) AwaitAnswers(ctx context.Context) {
 	if j == nil {
 		return
@@ -107,6 +126,7 @@ func (j *Journal) AwaitAnswers(ctx context.Context) {
 	stored := j.stored
 	j.mu.Unlock()
 	stored(ctx)
+	j.recorder.BeginSync()
 }
 
 // Sync waits briefly until all steps so far are stored. Without them, the next attempt might not arrive at the same call.
@@ -124,12 +144,12 @@ func (j *Journal) Acted() {
 
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.newest = ""
+	j.suspects, j.answer = "", ""
 }
 
-// Suspect returns the digest of the answer or read on which a program that fails now may have failed, or "". The next attempt
-// must not get that step, or it would fail in the same way.
-func (j *Journal) Suspect() string {
+// Suspects returns the digests of the steps on which a program that fails now may have failed, with spaces between them. The next
+// attempt must not get those steps, or it would fail in the same way.
+func (j *Journal) Suspects() string {
 	if j == nil {
 		return ""
 	}
@@ -137,7 +157,7 @@ func (j *Journal) Suspect() string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 
-	return j.newest
+	return j.suspects
 }
 
 // Diverge records, once, that the attempt has left the record. A first attempt has none to leave.

@@ -49,7 +49,7 @@ func newAllowed() *allowed {
 		"service_tier": keepIf("default flex standard_only", remove("service_tier")), "prompt_cache_options": only("mode"),
 
 		"background": notCounted, "deferred": notCounted, "inference_geo": notRouted, "provider": notRouted,
-		"previous_response_id": notInline, "conversation": notInline, "prompt": notInline, "container": notInline,
+		"previous_response_id": reference, "conversation": notInline, "prompt": notInline, "container": notInline,
 		"thread": thread, "resumption": removeOrRefuse("resumption", "token"),
 		"prompt_id": notInline, "preset": notInline, "cached_content": notInline, "extra_body": removeOrRefuse("extra_body", "google", "cached_content"),
 	}.plus(`model stream stream_options max_tokens max_output_tokens max_completion_tokens n stop stop_sequences
@@ -84,6 +84,14 @@ func newAllowed() *allowed {
 	a.choiceShape["tools"] = listOf(a.toolChoice)
 
 	return a
+}
+
+// reference is the rule for the name of an earlier response, or of one of its items.
+func reference(f *filter, value []byte) error {
+	if f.refers {
+		return keep(f, value)
+	}
+	return notInline(f, value)
 }
 
 // errThread is answered with the code after which Anthropic's clients send the whole conversation.
@@ -133,15 +141,15 @@ func (a *allowed) part(f *filter, value []byte) error {
 	f.history.add(o)
 
 	switch kind := textOf(o["type"]); {
-	case kind == "" && o.has("id") && !o.has("role"): // a reference to a stored item needs no type
-		return notInline(f, o["id"])
-	case kind == "reasoning" && !o.has("encrypted_content") && !o.has("content"): // it is stored at the provider
+	case kind == "item_reference", kind == "" && o.has("id") && !o.has("role"): // a reference to a stored item needs no type
+		return f.write(o, shape{"id": reference, "type": reference})
+	case kind == "reasoning" && !f.refers && !o.has("encrypted_content") && !o.has("content"): // it is stored at the provider
 		return remove("stored item")(f, o["type"])
 	case kind == "search_result": // its source is only a label
 		return f.write(o, shape{"content": listOf(a.part), "source": textOr(keep, notInline), "cache_control": cacheControl}.plus("type title citations"))
 	case kind == "browser_state":
 		return f.write(o, browserState)
-	case !needsID(kind, o): // by any other id, the provider could look up an item of the account
+	case !f.refers && !needsID(kind, o): // by any other id, the provider could look up an item of the account
 		delete(o, "id")
 	}
 

@@ -30,6 +30,9 @@ type filter struct {
 	depth int
 
 	history *history // is told of each part; nil if nothing is recorded
+	// refers lets the request name earlier responses and their items by id. Frameworks do that unasked, and the program of a Turn
+	// is the operator's own code.
+	refers bool
 
 	choosesShell, offersShell bool // a choice of the shell does not say where it runs, so it needs a local one among the tools
 }

@@ -228,7 +228,7 @@ func (p *Proxy) accept(r *http.Request, q *request) (recorded *http.Response, er
 		h = newHistory()
 	}
 
-	read, err := readRequest(q.route, p.models(), body, h)
+	read, err := readRequest(q.route, p.models(), body, h, p.deps.Turn != nil)
 	if err != nil {
 		return nil, refusedError{err, http.StatusBadRequest}
 	}

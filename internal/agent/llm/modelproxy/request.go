@@ -27,6 +27,7 @@ type route struct {
 
 var routes = map[string]route{
 	"/v1/messages":               {api: company.APIAnthropic},
+	"/messages":                  {api: company.APIAnthropic}, // some clients expect /v1 in their base URL
 	"/v1/messages/count_tokens":  {api: company.APIAnthropic, suffix: "/count_tokens", free: true},
 	"/v1/responses":              {api: company.APIResponses},
 	"/v1/responses/compact":      {api: company.APIResponses, suffix: "/compact"},
@@ -56,7 +57,8 @@ type request struct {
 }
 
 // readRequest keeps what passes of a body, and makes it ask for its usage. It adds the conversation to h, which may be nil.
-func readRequest(to route, models []string, body []byte, h *history) (request, error) {
+// For refers, see filter.
+func readRequest(to route, models []string, body []byte, h *history, refers bool) (request, error) {
 	if !json.Valid(body) {
 		return request{}, errors.New("send one JSON object, without compression")
 	}
@@ -79,7 +81,7 @@ func readRequest(to route, models []string, body []byte, h *history) (request, e
 		members["stream_options"] = []byte(`{"include_usage":true}`)
 	}
 
-	f := filter{out: make([]byte, 0, len(body)), history: h}
+	f := filter{out: make([]byte, 0, len(body)), history: h, refers: refers}
 	if err := f.chooseModel(members, models); err != nil {
 		return request{}, err
 	}

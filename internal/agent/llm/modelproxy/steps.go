@@ -171,8 +171,12 @@ func (t *transcript) end(r reading) {
 		}
 	}
 	step.Calls = len(step.Called)
-	if step.Error == "" && t.sent != nil && len(t.sent) <= journal.MaxBody {
-		step.Question, step.Sent, step.Assembled = t.request.question, []byte(t.proxy.shown(t.request, string(t.sent))), body
+	if step.Error == "" {
+		step.Question = t.request.question
+	}
+	if step.Question != "" && len(t.sent) <= journal.MaxBody {
+		step.Sent = []byte(t.proxy.shown(t.request, string(t.sent)))
+		step.Assembled = body
 	}
 
 	t.proxy.steps.answer(step)

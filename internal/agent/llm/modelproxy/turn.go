@@ -81,8 +81,11 @@ func (p *Proxy) admitToTurn(ctx context.Context, q *request) error {
 		return nil
 	}
 
-	err := p.deps.Turn.Admit(ctx)
-	if err != nil {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(p.life, cancel)() // Close waits for this request
+
+	if err := p.deps.Turn.Admit(ctx); err != nil {
 		p.settle(q, charge{})
 		return refusedError{err, http.StatusPaymentRequired}
 	}

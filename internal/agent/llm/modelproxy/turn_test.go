@@ -100,6 +100,23 @@ func TestWhichRequestsAreTheSame(t *testing.T) {
 	}
 }
 
+func TestOnlyATurnMayReferToStoredItems(t *testing.T) {
+	for _, body := range []string{
+		`{"input":[{"id":"rs_1","type":"item_reference"},{"id":"fc_1","type":"function_call"}]}`, `{"input":[{"id":"msg_1"}]}`, `{"previous_response_id":"resp_1"}`,
+	} {
+		var got []byte
+		provider := endpoint(func(r *http.Request) (int, io.Reader) {
+			got, _ = io.ReadAll(r.Body)
+			return 200, strings.NewReader("{" + responseUsage + "}")
+		})
+		ofLaunch := post(t.Context(), proxyTo(t, responses, uncapped, provider), responses, body)
+		post(t.Context(), new(keepingTurn).proxy(t, "openai-responses", "http://model.invalid"+responses, uncapped, provider), responses, body)
+		if ofLaunch.Code != http.StatusBadRequest || string(got) != body {
+			t.Errorf("%s: a launch gets %d, and a turn sends %s", body, ofLaunch.Code, got)
+		}
+	}
+}
+
 func TestATurnRefusesNewRequestsButNotRecordedOnes(t *testing.T) {
 	turn := new(keepingTurn)
 	p := turn.proxy(t, "openai-chat", "http://model.invalid"+chat, uncapped, endpoint(func(*http.Request) (int, io.Reader) {

@@ -24,7 +24,7 @@ type Selection struct {
 func (s Selection) From(c company.Company) ([]company.ModelChoice, error) {
 	var used, selected []company.ModelChoice
 	for _, r := range c.Roles {
-		used = append(used, r.Runner.Models()...)
+		used = append(used, modelsOf(r)...)
 	}
 	if s.HasChat {
 		used = append(used, company.ModelChoice{})
@@ -55,6 +55,16 @@ func (s Selection) From(c company.Company) ([]company.ModelChoice, error) {
 	return distinct, nil
 }
 
+// modelsOf returns the models that a role's runner is, or that its program may ask.
+func modelsOf(r company.Role) []company.ModelChoice {
+	all := slices.Clip(r.Runner.Models())
+	for _, name := range r.Runner.Exec.Models {
+		all = append(all, company.ModelChoice{Provider: r.Runner.Exec.Provider, Name: name})
+	}
+
+	return all
+}
+
 // named returns the models that a name selects. used are those of all roles.
 func (s Selection) named(c company.Company, name string, used []company.ModelChoice) ([]company.ModelChoice, error) {
 	p, isProvider := c.Provider(name)
@@ -63,10 +73,10 @@ func (s Selection) named(c company.Company, name string, used []company.ModelCho
 	case isProvider:
 	case isRole && s.Model != "":
 		return nil, fmt.Errorf("%s is a role, and --model needs a provider", name)
-	case isRole && len(role.Runner.Models()) == 0:
-		return nil, fmt.Errorf("the runner of %s is not a model", name)
+	case isRole && len(modelsOf(role)) == 0:
+		return nil, fmt.Errorf("the runner of %s is not a model, and lists none", name)
 	case isRole:
-		return role.Runner.Models(), nil
+		return modelsOf(role), nil
 	case name == ChatName:
 		p, used = company.Provider{}, append(slices.Clip(used), company.ModelChoice{})
 	default:

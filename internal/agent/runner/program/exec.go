@@ -222,7 +222,8 @@ func (e Exec) Run(ctx context.Context, req runner.Request, calls runner.Calls) (
 
 	e = e.withModel()
 	defer e.model.Close()
-	defer e.serveModel(ctx, req, calls)(&reply, &err)
+	made := callsOfProgram(req, calls)
+	defer e.serveModel(ctx, req, made)(&reply, &err)
 
 	c, err := e.speaking().start(ctx, req)
 	if err != nil {
@@ -231,7 +232,7 @@ func (e Exec) Run(ctx context.Context, req runner.Request, calls runner.Calls) (
 	// Also when calls panics: the children must not outlive this call (H7).
 	defer func() { _ = endProgram(ctx, c, farewellTerminate) }()
 
-	t := &talk{child: c, calls: callsOfProgram(req, calls), about: req.About, limit: limit}
+	t := &talk{child: c, calls: made, about: req.About, limit: limit}
 	return e.conclude(ctx, t, t.run(ctx, first))
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"sync/atomic"
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
@@ -73,14 +74,14 @@ const nameCharge = "charge"
 // after a question or a fence. A program makes one call at a time.
 type charging struct {
 	runner.Calls
-	noRoom *meter.NoRoomError // set once charge has answered false
+	noRoom atomic.Pointer[meter.NoRoomError] // set once charge has answered false, or a cap has refused a request to the model
 }
 
 // Call implements runner.Calls.
 func (c *charging) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
 	attempt := meter.From(ctx)
-	if name != nameCharge && c.noRoom != nil {
-		return nil, errcode.New(errcode.OverBudget, "%s refused: %v", name, c.noRoom)
+	if noRoom := c.noRoom.Load(); name != nameCharge && noRoom != nil {
+		return nil, errcode.New(errcode.OverBudget, "%s refused: %v", name, noRoom)
 	}
 	if name != nameCharge || attempt == nil {
 		return c.Calls.Call(ctx, id, name, args)
@@ -89,20 +90,30 @@ func (c *charging) Call(ctx context.Context, id, name string, args json.RawMessa
 	if err != nil {
 		return nil, tool.Refuse(name, "%w", err)
 	}
-	if err := attempt.Charge(ctx, spent); err != nil && !errors.As(err, &c.noRoom) {
+	if err := attempt.Charge(ctx, spent); err != nil && !c.noteCap(err) {
 		return nil, err
 	}
 	if err := c.Fence(); errors.Is(err, runner.ErrFenced) {
 		return nil, err
 	}
 
-	return json.Marshal(map[string]bool{"room": c.noRoom == nil})
+	return json.Marshal(map[string]bool{"room": c.noRoom.Load() == nil})
+}
+
+// noteCap reports whether err says that a budget has no room. Further calls are then refused.
+func (c *charging) noteCap(err error) bool {
+	noRoom, is := errors.AsType[*meter.NoRoomError](err)
+	if is {
+		c.noRoom.Store(noRoom)
+	}
+
+	return is
 }
 
 // blame attributes the failure of a program that was told to stop to the cap.
 func (c *charging) blame(err error) error {
-	if c.noRoom == nil {
-		return err
+	if noRoom := c.noRoom.Load(); noRoom != nil {
+		return errors.Join(err, noRoom)
 	}
-	return errors.Join(err, c.noRoom)
+	return err
 }

@@ -163,7 +163,8 @@ var errMissedTurn = errors.New("the program exited after its last turn")
 func (k KeptExec) converse(ctx context.Context, p *keptProgram, req runner.Request, first []byte, calls runner.Calls) (reply runner.Reply, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, k.limit(), errTimeout)
 	defer cancel()
-	defer p.exec.serveModel(ctx, req, calls)(&reply, &err)
+	made := callsOfProgram(req, calls)
+	defer p.exec.serveModel(ctx, req, made)(&reply, &err)
 	kept := false
 	defer func() { // also when calls panics
 		if !kept {
@@ -178,7 +179,7 @@ func (k KeptExec) converse(ctx context.Context, p *keptProgram, req runner.Reque
 	}
 	p.request.Store(&req)
 	p.refusals.Store(p.exec.refusals(req, steps.From(ctx)))
-	t := talk{child: p.child, calls: callsOfProgram(req, calls), about: req.About, limit: k.limit(), runID: req.RunID, running: p.turns > 0}
+	t := talk{child: p.child, calls: made, about: req.About, limit: k.limit(), runID: req.RunID, running: p.turns > 0}
 	v := t.run(ctx, first)
 	if kept = v.reply != nil && ctx.Err() == nil && !calls.AwaitsJob(); kept {
 		p.keep(k.KeepAlive)

@@ -1,9 +1,9 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"slices"
 	"sync"
@@ -48,12 +48,12 @@ func (e Exec) withModel() Exec {
 
 // serveModel answers the program's requests during one run. Defer end with the run's results: it waits for the requests
 // under way, and turns the run into a wait if a cap has refused one. Whatever the program has made of that refusal is no reply.
-func (e Exec) serveModel(ctx context.Context, req runner.Request, calls runner.Calls) (end func(*runner.Reply, *error)) {
+func (e Exec) serveModel(ctx context.Context, req runner.Request, calls *programCalls) (end func(*runner.Reply, *error)) {
 	if e.model == nil {
 		return func(*runner.Reply, *error) {}
 	}
 
-	m := &modelTurn{journal: req.Journal, recorder: steps.From(ctx), meter: meter.From(ctx), fence: calls.FenceOfTenure}
+	m := &modelTurn{programCalls: calls, recorder: steps.From(ctx), meter: meter.From(ctx)}
 	notes := &egress.Refusals{Hide: subprocess.Hide{e.env.Hide, e.token}, Report: func(what, _ string) { e.wrote(req)("tenure: the model proxy "+what, false) }}
 	cfg := *e.env.Model
 	cfg.Room = m.meter.Room()
@@ -67,23 +67,22 @@ func (e Exec) serveModel(ctx context.Context, req runner.Request, calls runner.C
 
 	return func(reply *runner.Reply, err *error) {
 		stop()
-		proxy.Close(answerGrace)
-		if noRoom := m.noRoom.Load(); noRoom != nil && !calls.Suspended() {
+		if m.refused.Load() && !calls.Suspended() {
 			*reply = runner.Reply{}
-			*err = errors.Join(noRoom, *err)
+			*err = cmp.Or(*err, calls.blame(nil)) // an error is blamed already
 		}
+		proxy.Close(answerGrace)
 	}
 }
 
 // modelTurn implements modelproxy.Turn.
 type modelTurn struct {
-	journal  *journal.Journal
+	*programCalls
 	recorder *steps.Recorder
 	meter    *meter.Attempt
-	fence    func() error
 
-	stepping sync.Mutex // the meter admits an attempt's steps one at a time
-	noRoom   atomic.Pointer[meter.NoRoomError]
+	stepping sync.Mutex  // the meter admits an attempt's steps one at a time
+	refused  atomic.Bool // a request, for lack of room
 }
 
 func (m *modelTurn) Replay(question string) (answer []byte, found bool) {
@@ -102,14 +101,14 @@ func (m *modelTurn) Admit(ctx context.Context) error {
 	m.stepping.Lock()
 	defer m.stepping.Unlock()
 	err := m.meter.Step(ctx)
-	if noRoom, is := errors.AsType[*meter.NoRoomError](err); is && ctx.Err() == nil {
-		m.noRoom.CompareAndSwap(nil, noRoom)
+	if ctx.Err() == nil && m.noteCap(err) {
+		m.refused.Store(true)
 	}
 	if err != nil {
 		return err
 	}
 
-	return m.fence()
+	return m.FenceOfTenure()
 }
 
 // record charges an answer, and keeps it. The program gets the answer's end only afterwards, so its next request meets the charge.
@@ -119,12 +118,15 @@ func (m *modelTurn) record(s modelproxy.Step) {
 		s.Input, _ = json.Marshal(s.Called) // the inputs are JSON
 	}
 
-	// The record cannot remove a secret from a packed answer, and an answer without its secret would be another.
-	if m.journal == nil || s.Sent == nil || m.recorder.HasSecret(s.Assembled) {
+	if m.journal == nil || s.Question == "" {
 		m.recorder.Add(s.TurnStep)
 		return
 	}
 
-	s.Body = journal.Pack(s.Sent)
+	// The record cannot remove a secret from a packed answer, and an answer without its secret would be another.
+	s.Final = s.Sent == nil || m.recorder.HasSecret(s.Assembled)
+	if !s.Final {
+		s.Body = journal.Pack(s.Sent)
+	}
 	m.journal.Record(s.Question, s.TurnStep)
 }

@@ -61,6 +61,7 @@ func (g *Gateway) Serve(ctx context.Context) error {
 		&mcp.StreamableHTTPOptions{Stateless: true},
 	))))
 	mux.HandleFunc("/v1/", g.serveModel)
+	mux.HandleFunc("/messages", g.serveModel)
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: headerFor, BaseContext: func(net.Listener) context.Context { return context.WithoutCancel(ctx) }}
 	var closing sync.WaitGroup
 	defer closing.Wait()
