@@ -110,6 +110,9 @@ func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.
 		}
 	}
 	for step := range strings.FieldsSeq(mail.Text) {
+		if calls.Suspended() {
+			break
+		}
 		switch verb, _, _ := strings.Cut(step, "#"); verb {
 		case "ask", "clock":
 			question := fmt.Sprint(read, map[string]any{"clock": time.Now()}[verb])

@@ -2,12 +2,16 @@ package e2e_test
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"regexp"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -38,8 +42,11 @@ func asker() {
 			read = fmt.Sprintf(`{"value":%d}`, time.Now().UnixNano())
 			call("step", `{"name":"began",`+read[1:])
 		}
-		for range 6 {
-			body := fmt.Sprintf(`{"model":"m","messages":[{"role":"user","content":%q}]}`, read)
+		began := time.Now()
+		times, _ := strconv.Atoi(os.Getenv("ASKS"))
+		padding, _ := strconv.Atoi(os.Getenv("PADDING"))
+		for range cmp.Or(times, 6) {
+			body := fmt.Sprintf(`{"model":"m","messages":[{"role":"user","content":%q}]}`, strings.Repeat("a", padding)+read)
 			r, _ := http.NewRequest(http.MethodPost, os.Getenv("OPENAI_BASE_URL")+"/chat/completions", strings.NewReader(body)) //nolint:noctx // the node ends it
 			r.Header.Set("Authorization", "Bearer "+os.Getenv("OPENAI_API_KEY"))
 			if answer, err := http.DefaultClient.Do(r); err == nil {
@@ -52,6 +59,9 @@ func asker() {
 			}
 		}
 
+		if times > 0 {
+			read = fmt.Sprintf("took %d ", time.Since(began))
+		}
 		reply, _ := json.Marshal(fmt.Sprint(read, os.Environ()))
 		fmt.Printf(`{"type":"done","reply":%s}`+"\n", reply)
 	}
@@ -149,4 +159,42 @@ func TestACapStopsAProgramThatNeverCharges(t *testing.T) {
 
 	s.must(nil, "company", "apply", s.company(100, ""), "--reason", "test")
 	s.expect("m", 1, 2, 3, 4, 5, 6)
+}
+
+var journalDelay = flag.Bool("journal-delay", false, "measure what the journal adds to a request, and how long a replay takes")
+
+// TestJournalDelay prints the figures of docs/benchmarks.md. The model answers at once, so nothing hides the wait for the record.
+func TestJournalDelay(t *testing.T) {
+	if !*journalDelay {
+		t.Skip("it only measures; see -journal-delay")
+	}
+
+	const requests = 200
+	for _, padding := range []string{"1000", "100000"} {
+		t.Setenv("ASKS", strconv.Itoa(requests))
+		t.Setenv("PADDING", padding)
+		run := func(runner string, hangs int64) time.Duration {
+			s := newAskingSeat(t, hangs)
+			company := s.company(1000, runner)
+			s.start(company)
+			if hangs > 0 {
+				s.must(nil, "send", "dev", "--id", "m", "--text", "go")
+				fleettest.Eventually(t, time.Minute, "the last request has come", func() bool { return s.requests.Load() == hangs })
+				s.Kill()
+				s.start(company)
+			}
+			defer s.Kill()
+
+			reply := s.must(nil, "send", "dev", "--id", "m", "--text", "go", "--wait")
+			took, err := strconv.Atoi(regexp.MustCompile(`took (\d+)`).FindStringSubmatch(reply)[1])
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			return time.Duration(took)
+		}
+
+		without, with := run("journal: false", 0), run("", 0)
+		t.Logf("%s bytes: a request takes %s without the journal, and %s with it; %d steps are replayed in %s", padding, without/requests, with/requests, requests, run("", requests))
+	}
 }
