@@ -1,4 +1,4 @@
-// An agent of Vercel's AI SDK whose tools are the seat's. It reads MODEL, OPENAI_BASE_URL and OPENAI_API_KEY.
+// An agent of Vercel's AI SDK whose tools are the seat's. It reads MODEL. The node sets OPENAI_BASE_URL and OPENAI_API_KEY.
 import { serve } from "tenure-sdk";
 import { createOpenAICompatible } from "@ai-sdk/openai-compatible";
 import { dynamicTool, isStepCount, jsonSchema, streamText } from "ai";
@@ -18,17 +18,13 @@ await serve(async (turn) => {
     prompt: turn.prompt,
     abortSignal: turn.signal,
     // The AI SDK hands a tool's exception to the model, so the loop has to be told when the turn is over.
-    stopWhen: [isStepCount(20), () => turn.suspended || turn.overBudget],
-    async onStepEnd({ usage }) {
-      const cached_tokens = usage.inputTokenDetails.cacheReadTokens;
-      await turn.charge({ input_tokens: usage.inputTokens, cached_tokens, output_tokens: usage.outputTokens });
-    },
+    stopWhen: [isStepCount(20), () => turn.suspended],
   });
   for await (const part of result.stream) {
     if (part.type === "text-delta") turn.stream(part.text);
     if (part.type === "error") throw part.error;
   }
   if (turn.suspended) return null;
-  if ((await result.stoppedBy) !== "model") throw new Error("out of steps or budget before the model had answered");
+  if ((await result.stoppedBy) !== "model") throw new Error("out of steps before the model had answered");
   return (await result.finalStep).text;
 });

@@ -1,4 +1,4 @@
-"""A LangGraph agent whose tools are the seat's. It reads MODEL, OPENAI_BASE_URL and OPENAI_API_KEY."""
+"""A LangGraph agent whose tools are the seat's. It reads MODEL. The node sets OPENAI_BASE_URL and OPENAI_API_KEY."""
 
 import os
 
@@ -24,9 +24,6 @@ async def agent(turn: tenure.Turn) -> str:
         async for piece in model.bind_tools(tools).astream(state["messages"]):
             turn.stream(piece.text)
             answer += piece
-        if used := answer.usage_metadata:
-            read, cached = used["input_tokens"], used.get("input_token_details", {}).get("cache_read")
-            await turn.charge(input_tokens=read, cached_tokens=cached, output_tokens=used["output_tokens"])
         return {"messages": [answer]}
 
     graph = StateGraph(MessagesState).add_node(think).add_node(ToolNode(tools))

@@ -118,16 +118,17 @@ func approveThroughKilledNodes(t *testing.T, program []string) {
 	})
 	command, _ := json.Marshal(program)
 	company := fileOf(t, "company.yaml", fmt.Sprintf(`company: {name: Acme}
+providers:
+  main: {api: openai-chat, url: "%s/v1"}
 servers:
   shop: {url: %q}
 roles:
   - handle: clerk
-    concurrency: 5
     servers: [shop]
     approve: [shop__order]
-    env: {MODEL: scripted, OPENAI_BASE_URL: "%s/v1", OPENAI_API_KEY: made-up}
-    runner: {exec: %s, keep_alive: 5m, multiplex: true}
-`, shop.URL, endpoint.URL, command))
+    env: {MODEL: scripted}
+    runner: {exec: %s, model_provider: main, keep_alive: 5m}
+`, endpoint.URL, shop.URL, command))
 	url := externalBroker(t)
 	start := func(id string) *running {
 		n := startIsolating(t, fleetNode(t, id, url, company, "--coordination-lease-ttl-seconds", "10")...)

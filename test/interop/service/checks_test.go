@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
@@ -67,6 +68,16 @@ func (tr *trial) checkCustomers() {
 		}
 	}
 	tr.T.Logf("of %d refunds, the model asked for %d more than once, and %d were reported as unknown", tr.sent, repeated, unknown)
+}
+
+// checkUsage checks that the service has charged at least the answer that ended each order.
+func (tr *trial) checkUsage() {
+	got, err := ask[struct{ Usage []struct{ Tokens int64 } }](tr, `{ usage(handle: "support") { tokens } }`, nil)
+	tr.Check(err)
+	want := int64(tr.sent) * (modeltest.Usage.Input + modeltest.Usage.Output)
+	if len(got.Usage) == 0 || got.Usage[0].Tokens < want {
+		tr.T.Errorf("the usage is %+v, want at least %d tokens", got.Usage, want)
+	}
 }
 
 // checkRecords waits for each record, since a turn's last steps are written after its answer.
