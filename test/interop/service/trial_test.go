@@ -6,6 +6,7 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
@@ -13,7 +14,7 @@ import (
 )
 
 const companyFile = `company: {name: Shop}
-servers: {shop: {url: %q, timeout: 2m}}
+servers: {shop: {url: %q, timeout: %v}}
 callbacks: {site: {url: %q, secret: callback}}
 roles:
   - {handle: ada, kind: human}
@@ -30,6 +31,9 @@ roles:
       keep_alive: 1m
       timeout: 2m
 `
+
+// shopTimeout is also how long a frozen node's call counts as under way. Its order is not answered sooner.
+const shopTimeout = 2 * time.Minute
 
 // The trial has one calm wave and three with a fault, which makes 200 conversations.
 const (
@@ -55,7 +59,7 @@ func TestRefundsThroughFaults(t *testing.T) {
 	}
 	tr := &trial{Site: trialsite.New(t, *program, limit), mocks: startMocks(t)}
 	tr.service = startService(tr.Site, tr.mocks.modelURL)
-	tr.fleet = startFleet(tr.Site, fmt.Sprintf(companyFile, tr.mocks.shopURL, tr.mocks.callbackURL, tr.service.addr))
+	tr.fleet = startFleet(tr.Site, fmt.Sprintf(companyFile, tr.mocks.shopURL, shopTimeout, tr.mocks.callbackURL, tr.service.addr))
 
 	tr.finish(tr.begin(calmOrders))
 	tr.checkAllCopiesWorked()
@@ -66,6 +70,7 @@ func TestRefundsThroughFaults(t *testing.T) {
 
 	tr.checkAllCopiesWorked()
 	tr.checkRecords()
+	tr.checkUsage()
 	tr.fleet.audit()
 	tr.checkCustomers()
 }
@@ -148,7 +153,7 @@ func (tr *trial) begin(count order) *wave {
 // finish releases a wave, and waits for its answers.
 func (tr *trial) finish(w *wave) {
 	w.releaseAll()
-	tr.Until("all of them are answered", func() error {
+	poll.UntilNil(tr.T, shopTimeout+limit, pause, "all of them are answered", func() error {
 		err := tr.approve(w)
 		open := slices.DeleteFunc(slices.Clone(w.orders), func(o order) bool { return len(tr.mocks.posts.of(o.id())) > 0 })
 		if len(open) > 0 {
