@@ -13,7 +13,7 @@ work=$(mktemp -d)
 trap 'wait; rm -rf "$work"' EXIT
 
 # Without what git ignores, so that no earlier build is tested.
-git ls-files -z --cached --others --exclude-standard sdk examples/frameworks examples/shop test/bench/sdk test/interop/openapi |
+git ls-files -z --cached --others --exclude-standard sdk examples/frameworks examples/shop test/bench/sdk test/interop/{frameworks,openapi} |
 	tar -c --null -T - | tar -x -C "$work"
 
 # pack_typescript compiles the SDK, strictly, into $work/tenure-sdk-VERSION.tgz.
