@@ -161,6 +161,14 @@ func TestACapStopsAProgramThatNeverCharges(t *testing.T) {
 	s.expect("m", 1, 2, 3, 4, 5, 6)
 }
 
+func TestAProgramWithTheProvidersKeyInItsRoleDoesNotStart(t *testing.T) {
+	t.Setenv("OPENAI_BASE_URL", "http://127.0.0.1:1/v1")
+	t.Setenv("OPENAI_API_KEY", proxiedKey)
+	company := companyFile(t, "company.yaml", "handle: dev, env: {COPY: "+proxiedKey+"}, runner: {exec: [sh], model_provider: openai}")
+	node := startProgram(t, os.Args[0], "run", "--data-dir", t.TempDir(), "--api-listen", "127.0.0.1:0", "--company", company)
+	node.await(startLimit, "COPY would give the program a secret of the provider openai")
+}
+
 var journalDelay = flag.Bool("journal-delay", false, "measure what the journal adds to a request, and how long a replay takes")
 
 // TestJournalDelay prints the figures of docs/benchmarks.md. The model answers at once, so nothing hides the wait for the record.

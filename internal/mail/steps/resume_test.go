@@ -19,6 +19,7 @@ func attemptsOf(story string) (all []steps.Attempt) {
 			s := events.TurnStep{
 				Number: n + 1, Kind: events.StepKind(name), Text: fmt.Sprint(i, ".", n+1),
 				Cut: detail == "cut", Redacted: detail == "redacted", Final: detail == "final", Local: detail == "local", Approved: detail == "approved",
+				Program: detail == "program",
 			}
 			if s.Calls, _ = strconv.Atoi(detail); detail == "error" {
 				s.Error = "down"
@@ -38,6 +39,7 @@ func attemptsOf(story string) (all []steps.Attempt) {
 
 func TestResume(t *testing.T) {
 	for story, want := range map[string]string{
+		"started:program answer":                                  "",
 		"started mail":                                            "",
 		"answer:1 call answer:2 call":                             "0.1 0.2",
 		"answer:1 call answer:error answer":                       "0.1 0.2 0.4",
