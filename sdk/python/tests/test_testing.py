@@ -74,6 +74,37 @@ class RunTest(unittest.IsolatedAsyncioTestCase):
         with self.assertRaisesRegex(TypeError, "JSON"):
             await record("set", {1})
 
+    async def test_a_step_may_not_call_tools_or_start_a_step(self) -> None:
+        async def agent(turn: tenure.Turn) -> None:
+            async def call_for_a_model() -> None:
+                await turn.charge(usd=1)
+                await asyncio.gather(*(tool.run() for tool in await turn.tools()))
+
+            with self.assertRaisesRegex(RuntimeError, 'order was called inside the step "outer"'):
+                await turn.step("outer", call_for_a_model)
+            with self.assertRaisesRegex(RuntimeError, 'step was called inside the step "outer"'):
+                await turn.step("outer", lambda: turn.step("inner", call_for_a_model))
+            await turn.call("order", what="ink")
+
+        got = await run(agent, tools={"order": 1})
+        self.assertEqual((got.calls, got.charges, got.steps), ([("order", {"what": "ink"})], [{"usd": 1}], []))
+
+    async def test_a_call_may_run_beside_a_step(self) -> None:
+        async def agent(turn: tenure.Turn) -> Any:
+            begun, called = asyncio.Event(), asyncio.Event()
+
+            async def wait() -> bool:
+                begun.set()
+                return await called.wait()
+
+            step = asyncio.create_task(turn.step("slow", wait))
+            await begun.wait()
+            value = await turn.call("order")
+            called.set()
+            return [value, await step]
+
+        self.assertEqual((await run(agent, tools={"order": 1})).reply, [1, True])
+
     async def test_raises_what_would_fail_the_turn(self) -> None:
         async def not_json(_: tenure.Turn) -> float:
             return float("nan")

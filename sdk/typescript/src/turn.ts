@@ -1,5 +1,6 @@
 // A turn, as its agent sees it.
 
+import { AsyncLocalStorage } from "node:async_hooks";
 import type { About, Did, Event, JsonObject, PastCall, Resume, Spent, TurnLine } from "./data.js";
 import { eventsOf, isObject, resumeOf } from "./data.js";
 import { steadyPrompt } from "./prompt.js";
@@ -11,6 +12,9 @@ const maxVersion = 1024; // characters; the node keeps fewer
 const maxInstructions = 256 << 10; // bytes; the record keeps no more
 const maxAbout = maxLine - (1 << 16); // bytes, which leave room for the rest of the line
 const cutMark = "\n[cut: the instructions are too long]";
+
+/** The step whose function is running, also in whatever that function starts. */
+const runningStep = new AsyncLocalStorage<{ turn: Turn; name: string }>();
 
 /** A call was refused or has failed. */
 export class CallError extends Error {
@@ -186,8 +190,15 @@ export class Turn {
     }
   }
 
-  /** Calls a tool of the seat, and returns its value, which is not checked against T. Throws CallError. */
+  /** Calls a tool of the seat, and returns its value, which is not checked against T. Throws CallError, or Error inside a step. */
   call<T = unknown>(tool: string, args: unknown = {}): Promise<T> {
+    // A replayed step skips its calls, so a later equal call would get their result and never be made.
+    const step = runningStep.getStore();
+    if (step?.turn === this && tool !== "charge" && tool !== "list_tools") {
+      const why = `${tool} was called inside the step "${step.name}", which a replay skips; call it outside`;
+      return handled(Promise.reject(new Error(why)));
+    }
+
     const value = this.#calling.then(() => this.#call(tool, args));
     this.#calling = value.catch(() => {});
     return value as Promise<T>;
@@ -208,6 +219,7 @@ export class Turn {
    *
    * The result must be JSON, and is returned as JSON gives it back, so a Date becomes a string and undefined null. `fn`
    * runs again if the attempt ends before the result is stored. Steps that run at the same time need different names.
+   * `fn` may neither call the seat's tools nor start a step.
    */
   step<T>(name: string, fn: () => Promise<T>): Promise<T> {
     return handled(this.#step(name, fn));
@@ -217,7 +229,8 @@ export class Turn {
     const recorded = await this.call<{ value?: T }>("step", { name });
     if (recorded.value !== undefined) return recorded.value;
 
-    const value = JSON.parse(JSON.stringify(await fn()) ?? "null") as T;
+    const result = await runningStep.run({ turn: this, name }, fn);
+    const value = JSON.parse(JSON.stringify(result) ?? "null") as T;
     await this.call("step", { name, value });
     return value;
   }

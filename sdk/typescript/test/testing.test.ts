@@ -64,6 +64,30 @@ test("refuses a step that cannot be recorded", async () => {
   await assert.rejects(record("number", 1n), /BigInt/);
 });
 
+test("a step may not call tools or start a step", async () => {
+  const got = await run(async (turn) => {
+    async function callForAModel(): Promise<unknown> {
+      await turn.charge({ usd: 1 });
+      return (await turn.tools())[0]?.run();
+    }
+
+    await assert.rejects(turn.step("outer", callForAModel), { name: "Error", message: /order was called inside the step "outer"/ });
+    await assert.rejects(turn.step("outer", () => turn.step("inner", callForAModel)), /step was called inside the step "outer"/);
+    await turn.call("order", { what: "ink" });
+  }, null, { tools: { order: 1 } });
+  assert.deepEqual([got.calls, got.charges, got.steps], [[["order", { what: "ink" }]], [{ usd: 1 }], []]);
+});
+
+test("a call may run beside a step", async () => {
+  const got = await run(async (turn) => {
+    let step: Promise<unknown> | undefined;
+    const end = await new Promise<(value: unknown) => void>((begun) => (step = turn.step("slow", () => new Promise(begun))));
+    end(await turn.call("order"));
+    return step;
+  }, null, { tools: { order: 1 } });
+  assert.deepEqual(got.steps, [["slow", 1]]);
+});
+
 test("throws what would fail the turn", async () => {
   await assert.rejects(run(clerk, "ink"), /no such tool/);
   await assert.rejects(run(clerk, "ink", { tools: { order: 1 }, room: false }), OverBudget);

@@ -3,6 +3,7 @@
 import asyncio
 import json
 from collections.abc import Awaitable, Callable
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeVar, cast
 
@@ -18,6 +19,9 @@ MAX_INSTRUCTIONS = 256 << 10  # bytes; the record keeps no more
 CUT_MARK = "\n[cut: the instructions are too long]"
 
 T = TypeVar("T")
+
+# The turn and the name of the step whose function is running, also in the tasks that this function starts.
+_running_step: ContextVar[tuple["Turn | None", str]] = ContextVar("running_step", default=(None, ""))
 
 
 class CallError(Exception):
@@ -130,7 +134,12 @@ class Turn:
         self._listed: Json | None = None
 
     async def call(self, tool: str, /, **args: Any) -> Any:
-        """Call a tool of the seat, and return its value. Raises CallError."""
+        """Call a tool of the seat, and return its value. Raises CallError, or RuntimeError inside a step."""
+        # A replayed step skips its calls, so a later equal call would get their result and never be made.
+        turn, step = _running_step.get()
+        if turn is self and tool not in ("charge", "list_tools"):
+            raise RuntimeError(f'{tool} was called inside the step "{step}", which a replay skips; call it outside')
+
         if not 0 < len(tool.encode(errors="replace")) <= MAX_NAME:
             raise CallError(f"a tool's name has 1 to {MAX_NAME} bytes")
         async with self._calling:
@@ -147,12 +156,18 @@ class Turn:
 
         The result must be JSON, and is returned as JSON gives it back, so a tuple becomes a list. `fn` runs again if
         the attempt ends before the result is stored. Steps that run at the same time need different names.
+        `fn` may neither call the seat's tools nor start a step.
         """
         recorded = await self.call("step", name=name)
         if "value" in recorded:
             return cast(T, recorded["value"])
 
-        value = json.loads(_dumps(await fn()))
+        outside = _running_step.set((self, name))
+        try:
+            value = json.loads(_dumps(await fn()))
+        finally:
+            _running_step.reset(outside)
+
         await self.call("step", name=name, value=value)
         return cast(T, value)
 
