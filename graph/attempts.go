@@ -148,6 +148,17 @@ func (q queryResolver) listedBefore(ctx context.Context, a steps.Attempt, before
 
 // TurnRecord reads all attempts at some mail.
 func (q queryResolver) TurnRecord(ctx context.Context, handle, eventID string) ([]*model.AttemptRecord, error) {
+	attempts, err := q.settledAttemptsAt(ctx, handle, eventID)
+	out := make([]*model.AttemptRecord, len(attempts))
+	for i, a := range attempts {
+		mail, _ := a.Step(events.StepMail)
+		out[i] = &model.AttemptRecord{Attempt: attemptOf(a), Steps: stepsOf(a), MissingSteps: a.Missing(), TraceID: text(mail.Trace), Version: text(a.Version())}
+	}
+	return out, err
+}
+
+// settledAttemptsAt is attemptsAt for a caller's arguments, with the end of an attempt that has just completed the mail.
+func (q queryResolver) settledAttemptsAt(ctx context.Context, handle, eventID string) ([]steps.Attempt, error) {
 	if err := cmp.Or(token("handle", handle), line("eventId", eventID, events.MaxMailID), q.deps.recorded()); err != nil {
 		return nil, err
 	}
@@ -158,12 +169,8 @@ func (q queryResolver) TurnRecord(ctx context.Context, handle, eventID string) (
 	if err == nil && len(attempts) == 0 {
 		err = q.addressed(ctx, handle)
 	}
-	out := make([]*model.AttemptRecord, len(attempts))
-	for i, a := range attempts {
-		mail, _ := a.Step(events.StepMail)
-		out[i] = &model.AttemptRecord{Attempt: attemptOf(a), Steps: stepsOf(a), MissingSteps: a.Missing(), TraceID: text(mail.Trace), Version: text(a.Version())}
-	}
-	return out, err
+
+	return attempts, err
 }
 
 // awaitRecord waits briefly for the end of the attempt that has just completed some mail.
@@ -268,6 +275,8 @@ func stepOf(attempt int, s events.TurnStep) *model.TurnStep {
 	switch s.Kind {
 	case events.StepStarted:
 		out.Revision = new(int64(s.Revision))
+	case events.StepOpening:
+		out.Input = nil // only an erasure has a use for the ids of the rows that it quotes
 	case events.StepResumed:
 		out.ResumedSteps = new(s.Taken)
 	case events.StepAnswer, events.StepReview, events.StepCall, events.StepOwnTool, events.StepEnded:

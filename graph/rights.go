@@ -45,6 +45,7 @@ var rootRules = map[string][]rule{
 		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers damagedLogServers companyRevisions
 			explainPlacement explainTurn topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures
 			checkCall senderBlock senderBlocks week`},
+		{ofCompany, 0, "journalCase"}, // like an export, it has the models' reasoning
 	},
 	"Subscription": {
 		{filtered, RoleSend, "previews"},

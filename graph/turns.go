@@ -171,4 +171,5 @@ func turnCosts(c *generated.ComplexityRoot) {
 	}
 	c.Subscription.Completions = func(child int, _, _ *string) int { return child + costLogRead }
 	c.Query.TurnRecord = func(child int, _, _ string) int { return child + 3*costDocument }
+	c.Query.JournalCase = c.Query.TurnRecord
 }

@@ -509,6 +509,7 @@ type ComplexityRoot struct {
 	ExplainedAttempt struct {
 		Began       func(childComplexity int) int
 		Calls       func(childComplexity int) int
+		Diverged    func(childComplexity int) int
 		Epoch       func(childComplexity int) int
 		Error       func(childComplexity int) int
 		Models      func(childComplexity int) int
@@ -1219,6 +1220,7 @@ type ComplexityRoot struct {
 		Jobs                         func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
 		JobsBetween                  func(childComplexity int, since *time.Time, until *time.Time, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
 		JobsForPeople                func(childComplexity int, handle *string, first *int, after *string) int
+		JournalCase                  func(childComplexity int, handle string, eventID string) int
 		LastCompletion               func(childComplexity int, handle string, eventID string) int
 		LogServers                   func(childComplexity int) int
 		MailWait                     func(childComplexity int, handle string, eventID string, follow *bool) int
@@ -1926,6 +1928,7 @@ type QueryResolver interface {
 	Attempts(ctx context.Context, handle *string, conversation *string, failed *bool, first *int, after *string) (*model.AttemptConnection, error)
 	AttemptsBetween(ctx context.Context, since *time.Time, until *time.Time, handle *string, conversation *string, failed *bool, first *int, after *string) (*model.AttemptConnection, error)
 	TurnRecord(ctx context.Context, handle string, eventID string) ([]*model.AttemptRecord, error)
+	JournalCase(ctx context.Context, handle string, eventID string) (*string, error)
 	ExplainTurn(ctx context.Context, handle string, eventID string) (*explain.TurnExplanation, error)
 	NextSchedules(ctx context.Context, first *int) ([]*model.SeatSchedule, error)
 	Schedules(ctx context.Context, first *int, after *string) (*model.SeatScheduleConnection, error)
@@ -3929,6 +3932,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ExplainedAttempt.Calls(childComplexity), true
+	case "ExplainedAttempt.diverged":
+		if e.ComplexityRoot.ExplainedAttempt.Diverged == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.Diverged(childComplexity), true
 	case "ExplainedAttempt.epoch":
 		if e.ComplexityRoot.ExplainedAttempt.Epoch == nil {
 			break
@@ -7447,6 +7456,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.JobsForPeople(childComplexity, args["handle"].(*string), args["first"].(*int), args["after"].(*string)), true
+	case "Query.journalCase":
+		if e.ComplexityRoot.Query.JournalCase == nil {
+			break
+		}
+
+		args, err := ec.field_Query_journalCase_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.JournalCase(childComplexity, args["handle"].(string), args["eventId"].(string)), true
 	case "Query.lastCompletion":
 		if e.ComplexityRoot.Query.LastCompletion == nil {
 			break
@@ -10370,6 +10390,13 @@ type Query {
     "The id of the mail."
     eventId: ID!
   ): [AttemptRecord!]!
+  "The finished turn of a program with a journal, as a cases file for tenure rehearse; null if the mail has no such record. It has the model's whole answers with their reasoning, so it needs the right to read all seats, as an export does."
+  journalCase(
+    "The seat."
+    handle: ID!
+    "The id of the mail."
+    eventId: ID!
+  ): String
   "The whole work that some mail belongs to, across seats, jobs and moves; null if nothing of the mail is on record."
   explainTurn(
     "The seat."
@@ -12920,6 +12947,8 @@ type ExplainedAttempt {
   outcome: String
   "Why it failed."
   error: String
+  "How a program with a journal has left the record of its earlier attempts; null if it has not."
+  diverged: String
   "Of the seat's tools, in order. One that waited for approval is listed where it was made."
   calls: [ExplainedCall!]!
   "How often a coding agent used a tool of its own."
@@ -13000,7 +13029,7 @@ type TurnStep {
   attempt: Int!
   "Its number within the attempt, from 1."
   number: Int!
-  "started, mail, instructions, documents, resumed, answer, review, objection, correction, call, own_tool, gap or ended. More may be added."
+  "started, mail, instructions, documents, resumed, answer, review, objection, correction, call, own_tool, gap or ended; with a journal also opening, value or diverged. More may be added."
   kind: String!
   "When it began, by its node's clock."
   at: Time!
@@ -13010,15 +13039,15 @@ type TurnStep {
   revision: Count
   "The model that was instructed or asked."
   model: String
-  "The instructions, the model's answer, or what it was told of that. For a call that a REST API answered with an error, the method and the path."
+  "The instructions, the model's answer, or what it was told of that. For diverged, how the attempt has left the record. For a call that a REST API answered with an error, the method and the path."
   text: String
-  "The tool that was called."
+  "The tool that was called. For value, step or list_tools."
   tool: String
   "For a job's own_tool, the id that its call has in the answer."
   callId: String
-  "The mail, or the call's arguments. A string if it was cut. For a job's answer, its calls: a list of objects with id, tool and input."
+  "The mail, or the call's arguments. A string if it was cut. For the answer to a job or a program, its calls: a list of objects with id, tool and input."
   input: JSON
-  "The call's result, or the reply. A string if it was cut."
+  "The call's result, the reply, the recorded value, or for opening what each attempt is told beside its mail. A string if it was cut."
   output: JSON
   "Why the request, the call or the attempt failed."
   error: String
@@ -15648,6 +15677,8 @@ func (ec *executionContext) childFields_ExplainedAttempt(ctx context.Context, fi
 		return ec.fieldContext_ExplainedAttempt_outcome(ctx, field)
 	case "error":
 		return ec.fieldContext_ExplainedAttempt_error(ctx, field)
+	case "diverged":
+		return ec.fieldContext_ExplainedAttempt_diverged(ctx, field)
 	case "calls":
 		return ec.fieldContext_ExplainedAttempt_calls(ctx, field)
 	case "ownToolUses":
@@ -21081,6 +21112,28 @@ func (ec *executionContext) field_Query_jobs_args(ctx context.Context, rawArgs m
 		return nil, err
 	}
 	args["after"] = arg5
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_journalCase_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg1
 	return args, nil
 }
 
@@ -30069,6 +30122,29 @@ func (ec *executionContext) _ExplainedAttempt_error(ctx context.Context, field g
 	)
 }
 func (ec *executionContext) fieldContext_ExplainedAttempt_error(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedAttempt_diverged(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_diverged(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Diverged, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_diverged(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "String")
 }
 
@@ -43492,6 +43568,50 @@ func (ec *executionContext) fieldContext_Query_turnRecord(ctx context.Context, f
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Query_turnRecord_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_journalCase(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_journalCase(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().JournalCase(ctx, fc.Args["handle"].(string), fc.Args["eventId"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Query_journalCase(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type String does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_journalCase_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -58841,6 +58961,11 @@ func (ec *executionContext) _ExplainedAttempt(ctx context.Context, sel ast.Selec
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "diverged":
+			out.Values[i] = ec._ExplainedAttempt_diverged(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		case "calls":
 			out.Values[i] = ec._ExplainedAttempt_calls(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -63367,6 +63492,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, true,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_turnRecord(ctx, field)
+				})
+		case "journalCase":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_journalCase(ctx, field)
 				})
 		case "explainTurn":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,

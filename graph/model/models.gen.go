@@ -2196,7 +2196,7 @@ type TurnStep struct {
 	Attempt int `json:"attempt"`
 	// Its number within the attempt, from 1.
 	Number int `json:"number"`
-	// started, mail, instructions, documents, resumed, answer, review, objection, correction, call, own_tool, gap or ended. More may be added.
+	// started, mail, instructions, documents, resumed, answer, review, objection, correction, call, own_tool, gap or ended; with a journal also opening, value or diverged. More may be added.
 	Kind string `json:"kind"`
 	// When it began, by its node's clock.
 	At time.Time `json:"at"`
@@ -2206,15 +2206,15 @@ type TurnStep struct {
 	Revision *int64 `json:"revision"`
 	// The model that was instructed or asked.
 	Model *string `json:"model"`
-	// The instructions, the model's answer, or what it was told of that. For a call that a REST API answered with an error, the method and the path.
+	// The instructions, the model's answer, or what it was told of that. For diverged, how the attempt has left the record. For a call that a REST API answered with an error, the method and the path.
 	Text *string `json:"text"`
-	// The tool that was called.
+	// The tool that was called. For value, step or list_tools.
 	Tool *string `json:"tool"`
 	// For a job's own_tool, the id that its call has in the answer.
 	CallID *string `json:"callId"`
-	// The mail, or the call's arguments. A string if it was cut. For a job's answer, its calls: a list of objects with id, tool and input.
+	// The mail, or the call's arguments. A string if it was cut. For the answer to a job or a program, its calls: a list of objects with id, tool and input.
 	Input JSON `json:"input"`
-	// The call's result, or the reply. A string if it was cut.
+	// The call's result, the reply, the recorded value, or for opening what each attempt is told beside its mail. A string if it was cut.
 	Output JSON `json:"output"`
 	// Why the request, the call or the attempt failed.
 	Error *string `json:"error"`

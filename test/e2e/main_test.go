@@ -40,6 +40,11 @@ func TestMain(m *testing.M) {
 		return
 	}
 
+	if len(os.Args) == 2 && os.Args[1] == noterArg {
+		noter()
+		return
+	}
+
 	chooseTests()
 	fleettest.Main(m)
 }

@@ -89,17 +89,14 @@ func (p *playing) run(c *cli, cmd *cobra.Command, r rehearsing) error {
 	if err != nil {
 		return badDocument(name, problemsOf(err))
 	}
-	seat, warnings, err := file.Fit(cmd.Context(), seat)
-	for _, warning := range warnings {
-		warn(cmd, display.Text(warning))
-	}
+	play, err := playerOf(cmd, seat, file)
 	switch {
 	case errors.As(err, new(strictyaml.Problems)):
 		return badDocument(name, problemsOf(err))
 	case err != nil: // Fit waits for nothing, so an interruption does not make it fail
 		return &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 	}
-	plays := p.playAll(cmd, seat, file.Cases)
+	plays := p.playAll(cmd, play, file.Cases)
 	if err := context.Cause(cmd.Context()); err != nil {
 		return fmt.Errorf("the cases were not finished: %w", err)
 	}
@@ -111,7 +108,30 @@ func (p *playing) run(c *cli, cmd *cobra.Command, r rehearsing) error {
 	return err
 }
 
-// offlineSeat returns a seat of a company file, whose model is asked from this machine.
+// A casePlayer plays the cases of one file against one seat.
+type casePlayer struct {
+	play   func(cases.Case) cases.Played
+	atOnce int
+}
+
+// playerOf checks a file against a seat.
+func playerOf(cmd *cobra.Command, seat rehearsal.Seat, file *cases.File) (casePlayer, error) {
+	if seat.Role.Runner.Exec.Proxied() {
+		program := node.RehearsedProgram(seat.Company, seat.Role)
+		play := func(c cases.Case) cases.Played { return c.Record.Play(cmd.Context(), program) }
+
+		return casePlayer{play, 1}, file.FitProgram(seat.Role.Handle) // the runs share a working directory
+	}
+
+	seat, warnings, unfit := file.Fit(cmd.Context(), seat) // the warnings hold in either case
+	for _, warning := range warnings {
+		warn(cmd, display.Text(warning))
+	}
+
+	return casePlayer{func(c cases.Case) cases.Played { return c.Play(cmd.Context(), seat) }, casesAtOnce}, unfit
+}
+
+// offlineSeat returns a seat of a company file, whose model is asked from this machine. That of a program has no model.
 func offlineSeat(cmd *cobra.Command, path, handle string) (seat rehearsal.Seat, _ error) {
 	name, doc, err := readDocument(cmd, path)
 	if err != nil {
@@ -121,8 +141,14 @@ func offlineSeat(cmd *cobra.Command, path, handle string) (seat rehearsal.Seat, 
 	if err != nil {
 		return seat, badDocument(name, problemsOf(err))
 	}
-	role, err := rehearsal.ModelRole(draft, handle)
-	if err != nil {
+	role, known := draft.Role(handle)
+	if role.Runner.Exec.Proxied() {
+		return rehearsal.Seat{Company: draft, Role: role}, nil
+	}
+	switch _, err := rehearsal.ModelRole(draft, handle); {
+	case err != nil && known:
+		return seat, exitcode.Usagef("%w; with --cases, so can a program that has runner.model_provider", err)
+	case err != nil:
 		return seat, exitcode.Usagef("%w", err)
 	}
 	cfg, _, err := configFromFlags(cmd.Flags())
@@ -137,18 +163,18 @@ func offlineSeat(cmd *cobra.Command, path, handle string) (seat rehearsal.Seat, 
 }
 
 // playAll returns the plays of each case.
-func (p *playing) playAll(cmd *cobra.Command, seat rehearsal.Seat, all []cases.Case) [][]cases.Played {
+func (p *playing) playAll(cmd *cobra.Command, player casePlayer, all []cases.Case) [][]cases.Played {
 	step, done := countProgress(cmd.ErrOrStderr(), "playing cases", len(all)*p.repeat)
 	defer done()
 	plays := make([][]cases.Played, len(all))
 	var group errgroup.Group
-	group.SetLimit(casesAtOnce)
+	group.SetLimit(player.atOnce)
 	for i, c := range all {
 		plays[i] = make([]cases.Played, p.repeat)
 		for n := 0; n < p.repeat && cmd.Context().Err() == nil; n++ {
 			group.Go(func() error {
 				defer step()
-				plays[i][n] = c.Play(cmd.Context(), seat)
+				plays[i][n] = player.play(c)
 				return nil
 			})
 		}

@@ -153,7 +153,8 @@ func TestNoCaseBeginsAfterAnInterruption(t *testing.T) {
 	interrupt()
 	cmd, p := &cobra.Command{}, playing{repeat: 1}
 	cmd.SetContext(ctx)
-	plays := p.playAll(cmd, rehearsal.Seat{}, []cases.Case{{Turns: []cases.Turn{{Say: "Hello."}}}})
+	play := func(c cases.Case) cases.Played { return c.Play(ctx, rehearsal.Seat{}) }
+	plays := p.playAll(cmd, casePlayer{play, 1}, []cases.Case{{Turns: []cases.Turn{{Say: "Hello."}}}})
 	if turns := plays[0][0].Turns; len(turns) > 0 {
 		t.Errorf("it has played %+v", turns)
 	}

@@ -57,7 +57,8 @@ turn could not be rehearsed because of an error or a cap; turns that differ are 
 error.
 
 With --cases it plays the conversations of a file instead. That needs no fleet, and exits
-with 1 if a case fails.`,
+with 1 if a case fails. For a program with model_provider, the file has recorded turns, which
+"tenure turn show -o case" writes. The program runs against them, and no model is asked.`,
 		Example: `  tenure rehearse support --company company.yaml
   tenure rehearse support --company draft.yaml --flagged --full
   tenure rehearse support --company company.yaml --cases cases.yaml --repeat 5`,

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -34,6 +35,10 @@ func (f formatOrCase) Set(s string) error {
 
 // writeCase writes the turn on a mail as a cases file.
 func (c *cli) writeCase(cmd *cobra.Command, handle, id string, attempts []attemptRecord) error {
+	if slices.ContainsFunc(attempts, attemptRecord.journaled) {
+		return c.writeJournalCase(cmd, handle, id)
+	}
+
 	cannot := func(why error) error {
 		return fmt.Errorf("the turn on %s cannot be written as a case: %w", display.Text(id), why)
 	}
@@ -56,6 +61,27 @@ func (c *cli) writeCase(cmd *cobra.Command, handle, id string, attempts []attemp
 	}
 	warn(cmd, "the case has a customer's words, and erasing the customer will not reach it; replace what is personal before you commit or share it")
 	_, err = cmd.OutOrStdout().Write(doc)
+	return err
+}
+
+const journalCaseQuery = `query($handle: ID!, $id: ID!) { journalCase(handle: $handle, eventId: $id) }`
+
+func (r attemptRecord) journaled() bool {
+	return slices.ContainsFunc(r.Steps, func(s attemptStep) bool { return events.StepKind(s.Kind) == events.StepOpening })
+}
+
+// writeJournalCase writes the turn of a program with a journal. The node makes that file, since it alone has the whole answers.
+func (c *cli) writeJournalCase(cmd *cobra.Command, handle, id string) error {
+	got, err := askNode[struct{ JournalCase string }](c, cmd, journalCaseQuery, map[string]any{"handle": handle, "id": id})
+	switch {
+	case err != nil:
+		return err
+	case got.JournalCase == "":
+		return fmt.Errorf("the journal of %s is no longer kept", display.Text(id))
+	}
+	warn(cmd, "the case has a customer's words and the model's reasoning, and erasing the customer will not reach it; commit or share it only if nothing in it is personal")
+	_, err = io.WriteString(cmd.OutOrStdout(), got.JournalCase)
+
 	return err
 }
 

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -24,7 +25,7 @@ const explainTurnQuery = `query($handle: ID!, $id: ID!) {
     turns {
       handle eventId outcome why job { id kind tool state outcome to by decidedAt queued }
       attempts {
-        node epoch movedFrom moveReason began revision version models outcome error ownToolUses
+        node epoch movedFrom moveReason began revision version models outcome error diverged ownToolUses
         calls { tool arguments outcome error approved approvedBy requested approval { job by at revision access changed } }
       }
     }
@@ -63,7 +64,12 @@ With --file, the answer comes from an export and needs no node.`,
 }
 
 func (c *cli) explainTurn(ctx context.Context, cmd *cobra.Command, cl *client.Client, handle, id string) error {
-	got, unseen, err := askPart[struct{ ExplainTurn *explain.TurnExplanation }](ctx, cl, explainTurnQuery, map[string]any{"handle": handle, "id": id})
+	type answer struct{ ExplainTurn *explain.TurnExplanation }
+	variables := map[string]any{"handle": handle, "id": id}
+	got, unseen, err := askPart[answer](ctx, cl, explainTurnQuery, variables)
+	if errors.Is(err, client.ErrTooOld) { // a node without journals
+		got, unseen, err = askPart[answer](ctx, cl, strings.Replace(explainTurnQuery, " diverged", "", 1), variables)
+	}
 	if err = cmp.Or(err, unseen); err != nil {
 		return err
 	}
@@ -177,6 +183,9 @@ func turnRows(t explain.ExplainedTurn) (rows [][]string) {
 			how.quote("%s", a.Error)
 		}
 		rows = append(rows, []string{"turn", ranOn(seat, a) + ": " + how.String()})
+		if a.Diverged != nil {
+			rows = append(rows, []string{"  diverged", display.Text(*a.Diverged)})
+		}
 		for _, call := range a.Calls {
 			rows = append(rows, []string{"  call", explainedCall(call)})
 		}

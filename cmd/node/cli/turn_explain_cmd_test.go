@@ -45,7 +45,7 @@ func TestExplanationShowsTextsAsText(t *testing.T) {
 				t.Errorf("%q is not plain text", row)
 			}
 		}
-		if len(rows) != 9 {
+		if len(rows) != 10 {
 			t.Errorf("got %d rows: %q", len(rows), rows)
 		}
 	}
@@ -85,4 +85,10 @@ func TestExplanationSaysThatSilenceWasChosen(t *testing.T) {
 	if want := "none: the agent chose to send nothing"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestExplanationSaysThatAnAttemptHasDiverged(t *testing.T) {
+	answer := `{"data":{"explainTurn":{"turns":[{"handle":"desk","attempts":[{"epoch":"1","diverged":"it asked anew"}]}],"answer":{"outcome":"done"}}}}`
+	expectAnswered(t, "turn explain desk m", []string{answer}, 0, "  diverged  it asked anew\n")
+	expectAnswered(t, "turn explain desk m -o json", []string{answer}, 0, `"diverged": "it asked anew"`)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/display"
 	"github.com/seat-tenure/tenure/internal/lib/exitcode"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // shownOfValue is how many bytes of a value are shown without --full.
@@ -123,12 +124,14 @@ func (p *recordPage) attempt(r attemptRecord) {
 			words = append(words, "answered from the record")
 		}
 		fmt.Fprintf(p, "%4d  %s\n", s.Number, strings.Join(words, "  "))
-		if p.passages(&s.TurnStep) {
+		if p.passages(&s.TurnStep) || p.journaled(&s.TurnStep) {
 			continue
 		}
 		input, output := "arguments", "result"
 		if kind := events.StepKind(s.Kind); kind == events.StepMail || kind == events.StepEnded {
 			input, output = "mail", "reply"
+		} else if kind == events.StepAnswer {
+			input = "calls"
 		}
 		p.value("text", *cmp.Or(s.Text, new("")))
 		p.value(input, jsonText(s.Input))
@@ -155,6 +158,39 @@ func (p *recordPage) passages(s *model.TurnStep) bool {
 		p.value("text", passage.Text)
 	}
 	return len(all) > 0
+}
+
+// journaled writes a step that only a program's journal has, and reports whether it is one.
+func (p *recordPage) journaled(s *model.TurnStep) bool {
+	var value struct {
+		Name  string
+		Tools []struct{ Name string }
+	}
+	switch kind := events.StepKind(s.Kind); {
+	case kind == events.StepOpening:
+		for name, part := range plainjson.Parts(s.Output) {
+			var text string
+			if json.Unmarshal(part, &text) != nil {
+				text = string(part)
+			}
+			p.value(name, text)
+		}
+	case kind != events.StepValue:
+		return false
+	case json.Unmarshal(s.Input, &value) == nil && value.Name != "":
+		p.value("name", value.Name)
+		p.value("value", string(s.Output))
+	case !p.full && json.Unmarshal(s.Output, &value) == nil:
+		var names []string
+		for _, t := range value.Tools {
+			names = append(names, t.Name)
+		}
+		p.value("tools", strings.Join(names, ", "))
+	default:
+		p.value("tools", string(s.Output))
+	}
+
+	return true
 }
 
 // value writes a value beside its name. Further lines keep the margin, so that none passes for a step.

@@ -83,6 +83,8 @@ func recordedAttempt(a steps.Attempt, all []steps.Attempt) ExplainedAttempt {
 			out.Revision = new(int64(s.Revision))
 		case events.StepEnded:
 			out.Outcome, out.Error = text(s.Outcome), text(s.Error)
+		case events.StepDiverged:
+			out.Diverged = text(s.Text)
 		case events.StepOwnTool:
 			out.OwnToolUses++
 		case events.StepCall:

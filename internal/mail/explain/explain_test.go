@@ -80,6 +80,12 @@ func TestExplain(t *testing.T) {
 				`node:n2,epoch:2,movedFrom:n1,moveReason:released: drain … approvedBy:ada … tokens:200,unpricedTokens:0,usd:0.004,complete:true … ` +
 				`text:Refunded.,to:slack:C1,delivery:posted … gaps:\[\]`, "",
 		},
+		"an attempt has diverged": {
+			func(f *explain.WorkFacts) {
+				f.Turns[1].Attempts[0].Steps[2] = events.TurnStep{Number: 3, Kind: events.StepDiverged, Text: "it asked anew"}
+			},
+			`node:n1 … diverged:null … node:n2 … diverged:it asked anew`, "",
+		},
 		"the agent chose to send nothing": {
 			func(f *explain.WorkFacts) {
 				f.Turns[1].Completion.Reply, f.Post = json.RawMessage(events.SilentReply), nil

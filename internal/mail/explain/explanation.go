@@ -47,6 +47,7 @@ type ExplainedAttempt struct {
 	Models      []string        `json:"models"`
 	Outcome     *string         `json:"outcome"`
 	Error       *string         `json:"error"`
+	Diverged    *string         `json:"diverged"`
 	Calls       []ExplainedCall `json:"calls"`
 	OwnToolUses int             `json:"ownToolUses"`
 }

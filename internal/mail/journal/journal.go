@@ -98,6 +98,15 @@ func (j *Journal) Replay(question string) (_ events.TurnStep, found bool) {
 	return s, found
 }
 
+// Unused reports whether the journal has a recorded step with that digest that it has not replayed.
+func (j *Journal) Unused(digest string) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	_, has := j.unused[digest]
+
+	return has
+}
+
 // Record adds a step to the record as the next answer to a question.
 func (j *Journal) Record(question string, s events.TurnStep) {
 	if j == nil {

@@ -23,16 +23,20 @@ type programCalls struct {
 	tools   []tool.Tool
 	journal *journal.Journal // nil for none
 	files   *fetchedFiles    // nil unless the agent is a service
+
+	rehearsed bool // Calls has the recorded results of all calls, also of those that are no tools of the seat
 }
 
 func callsOfProgram(req runner.Request, calls runner.Calls) *programCalls {
-	return &programCalls{charging: charging{Calls: calls}, tools: req.Tools, journal: req.Journal}
+	return &programCalls{charging: charging{Calls: calls}, tools: req.Tools, journal: req.Journal, rehearsed: req.Rehearsed}
 }
 
 // answer makes a call, and returns its result line and its error. run is "" unless the program is multiplexed.
 func (c *programCalls) answer(ctx context.Context, run string, l Line) (result []byte, err error) {
 	var value json.RawMessage
 	switch {
+	case c.rehearsed && l.Tool != tool.NameConfirm:
+		value, err = c.Call(ctx, l.ID, l.Tool, l.Args)
 	case l.Tool == nameListTools:
 		c.ListedTools()
 		value, err = c.listedTools()

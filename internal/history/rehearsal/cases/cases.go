@@ -8,6 +8,8 @@
 //   - judge.go: whether a conversation has met its expectations.
 //   - play.go: the loop that plays a case.
 //   - export.go: a past turn is written as a file.
+//
+// A case may instead be the record of a program's turn. record.go reads it, record_play.go plays it, and record_export.go writes it.
 package cases
 
 import (
@@ -51,6 +53,9 @@ type Case struct {
 	Results  [][]Result      // its own, and then the file's
 	Expect   Expect          // of all its turns together
 	Notes    json.RawMessage // for people and other programs
+	Record   *Record         // if not nil, the case is a program's past turn, and the rest only names it and its message
+
+	at strictyaml.Place
 }
 
 // An Exchange is a message that was answered before the case begins.

@@ -362,6 +362,7 @@ func FuzzParse(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Add(example)
+	f.Add([]byte(recorded))
 	f.Add([]byte(`{"cases":[{"name":"a","say":"b","expect":{"reply_has":{"pattern":"c"}}}]}`))
 	f.Fuzz(func(t *testing.T, doc []byte) {
 		file, err := cases.Parse("f", doc)

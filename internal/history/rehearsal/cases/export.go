@@ -235,7 +235,7 @@ func stoppedBy(call events.TurnStep) Verdict {
 // quote returns a text on one line, with all that is not printable escaped. YAML has each of Go's escapes.
 func quote(text string) string { return strconv.Quote(strings.ToValidUTF8(text, "\ufffd")) }
 
-var jsonToken = lazy.Regexp(`"(?:[^"\\]|\\.)*"|[,:]|\s+`)
+var jsonToken = lazy.Regexp(`"(?:[^"\\]|\\.)*"|[,:]|\s+|[\d.]+[eE]`)
 
 // flow respells valid JSON as one line of YAML.
 func flow(value json.RawMessage) string {
@@ -246,6 +246,10 @@ func flow(value json.RawMessage) string {
 			return token + " "
 		case json.Unmarshal([]byte(token), &text) == nil:
 			return quote(text)
+		case strings.Contains(token, "."):
+			return token
+		case strings.ContainsAny(token, "eE"): // YAML reads 1e-7 as a text
+			return token[:len(token)-1] + ".0e"
 		}
 		return ""
 	})

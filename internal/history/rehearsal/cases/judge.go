@@ -30,6 +30,8 @@ const (
 	CheckNoCalls    Check = "no_calls"
 	CheckReplyHas   Check = "reply_has"
 	CheckReplyLacks Check = "reply_lacks"
+	CheckSteps      Check = "steps" // of a record, as is the next
+	CheckReply      Check = "reply"
 )
 
 // Judge returns why a case has failed, given the reports of its turns; nothing if it has passed. A conversation that broke

@@ -68,11 +68,15 @@ func (p *parser) readFile(fields strictyaml.Map) {
 	lines := map[string]int{}
 	for _, one := range filled(n, maxCases) {
 		c := p.readCase(one, all)
+		c.at = one
 		if line, twice := lines[c.Name]; twice && c.Name != "" {
 			one.Refuse(fmt.Sprintf("has the same name as the case in line %d", line), "rename one of them")
 		}
 		lines[c.Name] = one.Line()
 		p.Cases = append(p.Cases, c)
+	}
+	if expect, ok := fields.Get("expect"); ok && slices.ContainsFunc(p.Cases, func(c Case) bool { return c.Record != nil }) {
+		expect.Refuse("would not be checked for a case with a record", "remove it")
 	}
 }
 
@@ -93,7 +97,10 @@ func (p *parser) readShared(fields strictyaml.Map, s shared) shared {
 }
 
 func (p *parser) readCase(n strictyaml.Place, all shared) (c Case) {
-	fields, ok := n.Fields("name", "say", "turns", "expect", "results", "documents", "approval", "answer", "earlier", "user", "user_name", "time", "notes")
+	if hasKey(n, "record") {
+		return p.readRecordCase(n)
+	}
+	fields, ok := n.Fields("name", "say", "turns", "expect", "results", "documents", "approval", "answer", "earlier", "user", "user_name", "time", "notes", "record")
 	if !ok {
 		return c
 	}

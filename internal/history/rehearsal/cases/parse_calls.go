@@ -79,23 +79,28 @@ func (p *parser) readResults(around strictyaml.Map) (results []Result) {
 		if !ok {
 			continue
 		}
-		r := Result{Calls: p.readCalls(fields, true), Error: optional(fields, "error")}
-		value, hasValue := fields.Get("result")
-		_, hasError := fields.Get("error")
-		switch {
-		case hasValue && hasError:
-			n.Refuse("has both a result and an error", "keep one of them")
-		case hasValue:
-			r.Value = p.readJSON(value)
-		case !hasError:
-			n.Refuse("has no result", "write result: with the tool's JSON or text, or error: with its message")
-		}
+		r := p.readResult(n, fields)
 		if once, ok := fields.Get("once"); ok {
 			r.Once, _ = once.Bool()
 		}
 		results = append(results, r)
 	}
 	return results
+}
+
+func (p *parser) readResult(n strictyaml.Place, fields strictyaml.Map) Result {
+	r := Result{Calls: p.readCalls(fields, true), Error: optional(fields, "error")}
+	value, hasValue := fields.Get("result")
+	_, hasError := fields.Get("error")
+	switch {
+	case hasValue && hasError:
+		n.Refuse("has both a result and an error", "keep one of them")
+	case hasValue:
+		r.Value = p.readJSON(value)
+	case !hasError:
+		n.Refuse("has no result", "write result: with the tool's JSON or text, or error: with its message")
+	}
+	return r
 }
 
 func (p *parser) readExpect(around strictyaml.Map) (e Expect) {

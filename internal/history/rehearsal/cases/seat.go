@@ -18,6 +18,10 @@ import (
 // such an expectation could pass unnoticed. That error is strictyaml.Problems. Any other says why the seat cannot run, as
 // when one of its rules matches no tool.
 func (f *File) Fit(ctx context.Context, seat rehearsal.Seat) (_ rehearsal.Seat, warnings []string, _ error) {
+	if i := slices.IndexFunc(f.Cases, func(c Case) bool { return c.Record != nil }); i >= 0 {
+		f.Cases[i].at.Refuse("is a program's turn, and the runner of "+seat.Role.Handle+" is a model", "rehearse the seat that the record names")
+		return seat, nil, f.report.Err()
+	}
 	tools, undescribed, err := rehearsal.ServerTools(seat.Role, f.described(seat.Role))
 	if err != nil {
 		return seat, nil, err

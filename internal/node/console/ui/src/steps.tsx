@@ -93,13 +93,14 @@ function Attempt({ record: { attempt, steps, missingSteps, version }, running }:
 
 const titles: Record<string, string> = {
   mail: 'Message', instructions: 'Instructions', documents: 'Documents', resumed: 'Resumed', answer: 'Model', review: 'Review', objection: 'Objection', correction: 'Correction', ended: 'End',
+  opening: 'Opening', diverged: 'Left the record',
 }
 
 function Step({ step, began, length }: { step: TurnStep; began: number; length: number }): JSX.Element {
   const [open, setOpen] = useState(false)
   const [from, to] = extent(step).map((t) => Math.max(0, t - began))
   const timed = step.took !== null && step.kind !== 'ended'
-  const trouble = step.tool && step.outcome !== 'made' ? step.outcome : step.error && 'failed'
+  const trouble = step.tool && step.outcome && step.outcome !== 'made' ? step.outcome : step.error && 'failed'
   return (
     <li>
       <details onToggle={(e) => setOpen(e.currentTarget.open)}>
@@ -143,7 +144,7 @@ function unwrapped(output: unknown): unknown {
 }
 
 /** Values shows all that a step has. input is the title of its input. */
-export function Values({ step, input = step.tool ? 'Arguments' : 'Message' }: { step: Partial<TurnStep> & { at: string }; input?: string }): JSX.Element {
+export function Values({ step, input = step.tool ? 'Arguments' : step.kind === 'answer' ? 'Calls' : 'Message' }: { step: Partial<TurnStep> & { at: string }; input?: string }): JSX.Element {
   const u = step.usage
   const facts = [
     clock(step.at, { second: '2-digit', fractionalSecondDigits: 3 }), step.model, step.approved && 'approved by a person',
@@ -152,7 +153,7 @@ export function Values({ step, input = step.tool ? 'Arguments' : 'Message' }: { 
     step.cut && 'a long value was shortened', step.redacted && 'a secret was removed',
   ]
   const passages = passagesOf(step)?.map((p): [string, string] => [`${p.path}, version ${p.version}`, p.text])
-  const values = { [input]: step.input, Rule: step.rule, Text: step.text, [step.tool ? 'Result' : 'Reply']: step.tool ? unwrapped(step.output) : step.output, Error: step.error }
+  const values = { [input]: step.input, Rule: step.rule, Text: step.text, [step.tool ? 'Result' : step.kind === 'opening' ? 'Given to each attempt' : 'Reply']: step.tool ? unwrapped(step.output) : step.output, Error: step.error }
   return (
     <div class="step-values">
       <p class="soft">{facts.filter(Boolean).join(' · ')}</p>
