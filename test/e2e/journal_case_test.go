@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -50,10 +51,8 @@ func noter() {
 		}
 	}
 
-	turn := next()
-	for _, differs := range []string{"attempt", "epoch", "before", "run", "traceparent"} {
-		delete(turn, differs)
-	}
+	in.Scan()
+	turn := regexp.MustCompile(`"(attempt|epoch)":\d+|,"before":.*]`).ReplaceAllString(in.Text(), "") // as it is spelled, like turn.prompt
 	began, _ := call("step", `{"name":"began"}`)["value"].(map[string]any)
 	if len(began) == 0 {
 		began = map[string]any{"value": time.Now().String()}
@@ -77,11 +76,12 @@ func TestAProgramIsTestedAgainstItsRecord(t *testing.T) {
 		return fileOf(t, "company.yaml", fmt.Sprintf("company: {name: Acme}\nroles: [{handle: dev, runner: {exec: [%q, %s], model_provider: openai}, %s}]\n", os.Args[0], noterArg, keys))
 	}
 	s.start(company(""))
-	s.must(nil, "send", "dev", "--id", "m", "--text", "é <b> & \"c\"")
+	send := []string{"send", "dev", "--id", "m", "--data", `{"text":"é \u00e9 <b> \u003c \/"}`}
+	s.must(nil, send...)
 	fleettest.Eventually(t, time.Minute, "the third request has come", func() bool { return s.requests.Load() == 3 })
 	s.Kill()
 	s.start(company(""))
-	s.must(nil, "send", "dev", "--id", "m", "--text", "é <b> & \"c\"", "--wait")
+	s.must(nil, append(send, "--wait")...)
 
 	shown := s.must(nil, "turn", "show", "dev", "m")
 	for _, want := range []string{"name      │ began", "tools     │ ", "now       │ 20"} {

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
 	"fmt"
 	"slices"
 
@@ -56,6 +57,9 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the turn of seat %s cannot be written as JSON: %w", req.Seat, err)
 	}
+	if req.Journal != nil {
+		line = respelled(line)
+	}
 	if len(line)-1 > MaxLine { // only then, since some programs end a line at these separators
 		line = plainjson.UnescapeSeparators(line)
 	}
@@ -65,4 +69,15 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 	}
 
 	return line, nil
+}
+
+// respelled returns a line whose texts have no escapes but those that they need. A program may put the line into its prompt as
+// it is, and a value that was read from the record may have other escapes than it had at first.
+func respelled(line []byte) []byte {
+	value := jsontext.Value(line)
+	if value.Format(jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true), jsontext.EscapeForJS(true)) != nil {
+		return line
+	}
+
+	return append(value, '\n')
 }
