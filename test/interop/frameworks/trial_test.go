@@ -54,6 +54,7 @@ type agent struct {
 var agents = []agent{
 	{name: "langgraph", file: "langgraph_agent.py", api: llm.ChatCompletions, streams: true, isKept: true},
 	{name: "ai-sdk", file: "ai_sdk_agent.mts", api: llm.ChatCompletions, streams: true, isKept: true},
+	{name: "ai-sdk-anthropic", file: "anthropic_agent.mts", api: llm.Anthropic},
 	{name: "pydantic-ai", file: "pydantic_agent.py", api: llm.Anthropic},
 	{name: "pydantic-ai-streamed", file: "pydantic_agent.py", api: llm.Anthropic, streams: true, isKept: true},
 	{name: "openai-agents", file: "openai_agent.py", api: llm.Responses, isKept: true},
