@@ -136,6 +136,10 @@ func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.
 			if d.first(step) {
 				return runner.Reply{}, errors.New("an exception")
 			}
+		case "park":
+			if d.first(step) {
+				return runner.Reply{}, &runner.WaitError{Why: "no room", Limit: 1}
+			}
 		case "hang":
 			if d.first(step) {
 				<-ctx.Done()
@@ -279,17 +283,13 @@ func TestEachMailHasAJournalOfItsOwn(t *testing.T) {
 
 func TestMailWithAReusedIDGetsNoRecordedAnswer(t *testing.T) {
 	atJournalDesk(t, func(_ *testing.T, d *journalDesk) {
-		var fails strings.Builder
-		for i := range runner.MaxAttempts {
-			fmt.Fprint(&fails, " fail#", i)
-		}
-		d.write("m", "", "ask read"+fails.String())
-		d.Advance(12 * time.Hour)
+		d.write("m", "", "ask park")
+		d.Advance(time.Second)
 		(&shopDesk{frontDesk: d.frontDesk}).decideAnns("dropParked")
-		d.Advance(time.Hour)
+		d.Advance(10 * time.Minute) // until the broker takes the id again
 
-		d.write("m", "", "ask read"+fails.String())
-		d.expect("m", "ask27 read28", "ask"+strings.Repeat(" read", runner.MaxAttempts)+" ask read")
+		d.write("m", "", "ask park")
+		d.expect("m", "ask2", "ask ask")
 	})
 }
 

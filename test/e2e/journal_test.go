@@ -147,11 +147,13 @@ func TestACapStopsAProgramThatNeverCharges(t *testing.T) {
 	s := newAskingSeat(t, 0)
 	s.start(s.company(2, ""))
 	s.must(nil, "send", "dev", "--id", "m", "--text", "go")
+	var outcome []string
 	fleettest.Eventually(t, time.Minute, "the attempt has ended", func() bool {
-		return strings.Contains(s.must(nil, "turn", "ls", "dev", "-o", "json"), `"waiting"`)
+		outcome = regexp.MustCompile(`"outcome": ?"(\w+)"`).FindStringSubmatch(s.must(nil, "turn", "ls", "dev", "-o", "json"))
+		return outcome != nil
 	})
-	if n := s.requests.Load(); n != 2 {
-		t.Errorf("the model had %d requests under a cap of two", n)
+	if n := s.requests.Load(); n != 2 || outcome[1] != "waiting" {
+		t.Fatalf("the attempt is %s after %d requests under a cap of two", outcome[1], n)
 	}
 	if s.stored("The model is out of order.") {
 		t.Error("the program has made a call after the refusal")
@@ -166,7 +168,11 @@ func TestAProgramWithTheProvidersKeyInItsRoleDoesNotStart(t *testing.T) {
 	t.Setenv("OPENAI_API_KEY", proxiedKey)
 	company := companyFile(t, "company.yaml", "handle: dev, env: {COPY: "+proxiedKey+"}, runner: {exec: [sh], model_provider: openai}")
 	node := startProgram(t, os.Args[0], "run", "--data-dir", t.TempDir(), "--api-listen", "127.0.0.1:0", "--company", company)
-	node.await(startLimit, "COPY would give the program a secret of the provider openai")
+	const refusal = "COPY would give the program a secret of the provider openai"
+	node.await(startLimit, refusal+"|msg=seat_attached")
+	if node.Log.Count(refusal) == 0 {
+		t.Error("the node has taken the seat")
+	}
 }
 
 var journalDelay = flag.Bool("journal-delay", false, "measure what the journal adds to a request, and how long a replay takes")
