@@ -100,13 +100,14 @@ func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.
 	var read []string
 	call := func(name, why string) {
 		value, err := calls.Call(ctx, "", name, fmt.Appendf(nil, `{"why":%q}`, why))
+		if err != nil {
+			read = append(read, "error")
+			return
+		}
 		var result struct{ Content []struct{ Text string } }
 		_ = json.Unmarshal(value, &result)
 		for _, part := range result.Content {
 			read = append(read, part.Text)
-		}
-		if err != nil {
-			read = append(read, "error")
 		}
 	}
 	for step := range strings.FieldsSeq(mail.Text) {
@@ -118,6 +119,7 @@ func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.
 			question := fmt.Sprint(read, map[string]any{"clock": time.Now()}[verb])
 			s, found := req.Journal.Replay(question)
 			if !found {
+				req.Journal.Trust()
 				s = events.TurnStep{Kind: events.StepAnswer, Text: d.do("ask")}
 				req.Journal.Record(question, s)
 			}
@@ -136,6 +138,8 @@ func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.
 			if d.first(step) {
 				return runner.Reply{}, errors.New("an exception")
 			}
+		case "own": // a step whose function raises
+			req.Journal.Replay("own")
 		case "park":
 			if d.first(step) {
 				return runner.Reply{}, &runner.WaitError{Why: "no room", Limit: 1}
@@ -209,6 +213,7 @@ func TestAJournalTakesAProgramBackToItsPlace(t *testing.T) {
 func TestARetryLacksOnlyWhatTheProgramMayHaveFailedOn(t *testing.T) {
 	for steps, want := range map[string][2]string{
 		"ask ask fail":          {"ask1 ask3", "ask ask ask"},
+		"ask own fail":          {"ask2", "ask ask"},
 		"ask read fail":         {"ask1 read3", "ask read read"},
 		"ask missing fail":      {"ask2 error", "ask ask"},
 		"ask pay missing fail":  {"ask1 pay2 error", "ask pay"},

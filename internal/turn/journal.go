@@ -25,7 +25,7 @@ func (w *Worker) openJournal(ctx context.Context, a *attempt) {
 
 	t.Journal = journal.New(recorded, r.Recorder)
 	t.fixOpening()
-	t.Journal.Acted() // a program that fails at once has not failed on its opening
+	t.Journal.Trust() // a program that fails at once has not failed on its opening
 }
 
 // hadMail reports whether an attempt's record proves that it was at this very mail, and not at another with its id and words.
@@ -61,7 +61,7 @@ func (w *Worker) attemptsBeforeRerun(ctx context.Context, a *attempt) (all []ste
 
 		// The later keys are made from the ids of this work's jobs, but a sender has chosen the first.
 		all = append(all, slices.DeleteFunc(attempts, func(e steps.Attempt) bool {
-			return !slices.Equal(e.Chains, t.chains()) || i == 0 && !hadMail(e, t.Rerun.Events)
+			return !slices.Equal(e.Chains, t.chains()) || (i == 0 && !hadMail(e, t.Rerun.Events))
 		})...)
 	}
 
@@ -100,7 +100,8 @@ func (a *asking) replay(question string) (_ events.TurnStep, found bool) {
 	}
 
 	countCalls(a.tools, []events.TurnStep{s})
-	if t, _ := a.tools.Find(s.Tool); s.Outcome == string(events.CallMade) {
+	if s.Outcome == string(events.CallMade) {
+		t, _ := a.tools.Find(s.Tool)
 		a.fenced.earlier.Repeated(t, s.Input, s.Output)
 	}
 	a.noteEffect(s)
@@ -131,7 +132,7 @@ func (a *asking) record(question string, s events.TurnStep) {
 // noteEffect tells the journal if a step's call has acted.
 func (a *asking) noteEffect(s events.TurnStep) {
 	if t, _ := a.tools.Find(s.Tool); t.Recorded() && s.Outcome == string(events.CallMade) {
-		a.journal.Acted()
+		a.journal.Trust()
 	}
 }
 

@@ -82,7 +82,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/google/uuid", `cmd/node/cli internal/node/... graph/... internal/channel/... internal/memory internal/estate internal/turn
 		internal/agent/meter internal/agent/runner/program internal/agent/tool/toolserver commands internal/config/company internal/broker/bus`, everything,
 		"ids are minted at the edge and travel inside commands; company derives an agent's from its name (G1)"},
-	{"github.com/klauspost/compress", "internal/agent/runner/session internal/broker", "", "compression belongs to what stores or ships"},
+	{"github.com/klauspost/compress", "internal/mail/journal internal/agent/runner/session internal/broker", "", "compression belongs to what stores or ships"},
 	{"golang.org/x/sync", `test/bench/... cmd/node/cli cmd/node/dev internal/node/... graph internal/history/backup internal/history/erase/eraser
 		internal/channel/... internal/job/... internal/memory internal/turn internal/agent/runner/model internal/agent/tool/mcpclient internal/mail/... internal/fleet/...
 		commands internal/config/secret/oauth internal/broker internal/broker/server`, everything, "goroutines belong to the shell"},

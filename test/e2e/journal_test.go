@@ -55,6 +55,9 @@ func asker() {
 				read += string(text)
 				if answer.StatusCode != http.StatusOK {
 					call("remember", `{"text":"The model is out of order."}`)
+					if call("step", `{"name":"apology"}`) == "{}" {
+						call("step", `{"name":"apology","value":"The model is out of order."}`)
+					}
 				}
 			}
 		}

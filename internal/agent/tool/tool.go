@@ -21,6 +21,13 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
+// The calls of programs that are no tools of the seat.
+const (
+	NameListTools = "list_tools" // asks for the seat's tools
+	NameCharge    = "charge"     // reports what the program has spent
+	NameStep      = "step"       // records a value of the program's own, or asks for the one on record
+)
+
 // Tool is one thing that an agent can call.
 type Tool struct {
 	Name string

@@ -247,7 +247,6 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 		role.MemoryScope = readMemory(memory)
 	}
 	readProgramOf(&role, fields)
-	role.checkExecModel(fields)
 	role.readConcurrency(fields)
 	role.readFailover(fields)
 	role.readSpending(fields)
@@ -264,11 +263,18 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	role.readBind(fields)
 	role.readApprovalTitles(fields)
 	people.read(&role, fields, named.providers)
-	role.Again = role.Runner.Exec.Journal
-	if broken, has := fields.Get("when_broken"); has {
-		role.Again = readWhenBroken(broken)
-	}
+	role.checkExecModel(fields)
+	role.readRetries(fields)
+
 	return role
+}
+
+// readRetries reads when_broken. With a journal a further attempt goes on from the earlier one, so that is the default.
+func (r *Role) readRetries(fields strictyaml.Map) {
+	r.Again = r.Runner.Exec.Journal
+	if broken, has := fields.Get("when_broken"); has {
+		r.Again = readWhenBroken(broken)
+	}
 }
 
 // readTools reads which tools the role's agent has.

@@ -51,7 +51,7 @@ type Journal struct {
 	unused    Recorded       // of earlier attempts
 	answered  map[string]int // how often each question has been, from the record or anew
 	suspects  string         // see Suspects
-	answer    string         // the digest of the model's newest answer, unless something has acted since
+	answer    string         // the digest of the model's newest answer, unless that is trusted
 	stored    func(context.Context)
 	continued bool // an earlier attempt has left steps
 	diverged  bool
@@ -92,7 +92,7 @@ func (j *Journal) Replay(question string) (_ events.TurnStep, found bool) {
 	if found {
 		j.use(question, s)
 	} else {
-		j.suspects = "" // if no answer comes, that is what the program fails on
+		j.suspects = j.answer // the program may fail on what its model has told it to find
 	}
 
 	return s, found
@@ -145,8 +145,8 @@ func (j *Journal) Sync(ctx context.Context) {
 	}
 }
 
-// Acted says that the newest step stands for an effect, and so is no suspect.
-func (j *Journal) Acted() {
+// Trust says that no step so far is a suspect: the newest stands for an effect, or the program has gone on to its next request.
+func (j *Journal) Trust() {
 	if j == nil {
 		return
 	}

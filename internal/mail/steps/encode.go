@@ -40,7 +40,8 @@ func encode(e events.Event, hide func(string) string, write func(events.Event) (
 		return []events.Write{w}, nil
 	}
 	for i, s := range record.Steps { // first, since a cut could leave half of a secret
-		if record.Steps[i] = redact(s, hide); s.Kind == events.StepMail || s.Kind == events.StepOpening {
+		record.Steps[i] = redact(s, hide)
+		if s.Kind == events.StepMail || s.Kind == events.StepOpening {
 			record.Steps[i] = cut(record.Steps[i], maxMessage)
 		} else {
 			record.Steps[i] = cut(record.Steps[i], MaxValue)

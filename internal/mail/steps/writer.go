@@ -100,10 +100,14 @@ func (w *Writer) add(r *Recorder, s events.TurnStep, part string) {
 
 // close makes a record of the pending steps. The caller holds w.mu.
 func (r *Recorder) close(part string) {
-	if e := r.head; len(r.pending) > 0 {
-		e.Part, e.Steps = part, r.pending
-		r.closed, r.pending = append(r.closed, e), nil
+	if len(r.pending) == 0 {
+		return
 	}
+
+	e := r.head
+	e.Part, e.Steps = part, r.pending
+	r.closed = append(r.closed, e)
+	r.pending = nil
 }
 
 func (w *Writer) addExtra(r *Recorder, e events.Event, bytes int) {

@@ -14,9 +14,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/mail/journal"
 )
 
-// nameListTools names the call by which a program asks for the seat's tools.
-const nameListTools = "list_tools"
-
 // programCalls does the calls of one turn of a program.
 type programCalls struct {
 	charging
@@ -37,10 +34,10 @@ func (c *programCalls) answer(ctx context.Context, run string, l Line) (result [
 	switch {
 	case c.rehearsed && l.Tool != tool.NameConfirm:
 		value, err = c.Call(ctx, l.ID, l.Tool, l.Args)
-	case l.Tool == nameListTools:
+	case l.Tool == tool.NameListTools:
 		c.ListedTools()
 		value, err = c.listedTools()
-	case l.Tool == nameStep:
+	case l.Tool == tool.NameStep:
 		value, err = c.step(ctx, l.Args)
 	case l.Tool == nameFetchAttachment && c.files != nil:
 		value, err = c.files.fetch(ctx, l.Args)
@@ -71,9 +68,6 @@ func listTools(tools []tool.Tool) (json.RawMessage, error) {
 	return json.Marshal(list)
 }
 
-// nameCharge names the call by which a program reports what it spent.
-const nameCharge = "charge"
-
 // charging adds charge to a program's calls. It is not one of the seat's tools, because what was spent counts also
 // after a question or a fence. A program makes one call at a time.
 type charging struct {
@@ -84,10 +78,10 @@ type charging struct {
 // Call implements runner.Calls.
 func (c *charging) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
 	attempt := meter.From(ctx)
-	if noRoom := c.noRoom.Load(); name != nameCharge && noRoom != nil {
-		return nil, errcode.New(errcode.OverBudget, "%s refused: %v", name, noRoom)
+	if err := c.overBudget(name); err != nil && name != tool.NameCharge {
+		return nil, err
 	}
-	if name != nameCharge || attempt == nil {
+	if name != tool.NameCharge || attempt == nil {
 		return c.Calls.Call(ctx, id, name, args)
 	}
 	spent, err := budget.ParseCharge(args)
@@ -102,6 +96,14 @@ func (c *charging) Call(ctx context.Context, id, name string, args json.RawMessa
 	}
 
 	return json.Marshal(map[string]bool{"room": c.noRoom.Load() == nil})
+}
+
+// overBudget returns the refusal of a call once a budget has had no room, and nil before.
+func (c *charging) overBudget(name string) error {
+	if noRoom := c.noRoom.Load(); noRoom != nil {
+		return errcode.New(errcode.OverBudget, "%s refused: %v", name, noRoom)
+	}
+	return nil
 }
 
 // noteCap reports whether err says that a budget has no room. Further calls are then refused.

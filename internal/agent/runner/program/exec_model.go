@@ -88,6 +88,7 @@ type modelTurn struct {
 func (m *modelTurn) Replay(question string) (answer []byte, found bool) {
 	s, found := m.journal.Replay(question)
 	if !found {
+		m.journal.Trust() // else each attempt during an outage of the provider would drop one more answer
 		return nil, false
 	}
 	answer, err := journal.Unpack(s.Body)

@@ -84,7 +84,8 @@ func (u *modelUser) ask(token, text string, want int) {
 	}
 	defer got.Body.Close()
 
-	if body, _ := io.ReadAll(got.Body); got.StatusCode != want {
+	body, _ := io.ReadAll(got.Body)
+	if got.StatusCode != want {
 		u.t.Errorf("%s: got %d %s, want %d", text, got.StatusCode, body, want)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/runner/service"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/mail/preview"
 )
@@ -113,7 +114,7 @@ func (t *serviceTurn) converse(ctx context.Context) (runner.Reply, error) {
 			return runner.Reply{JSON: l.Reply, Did: l.Did}, nil
 		case l.Type == LineFailed:
 			return runner.Reply{Did: l.Did}, l.failure(serviceTrace)
-		case ended != nil && l.Tool != nameCharge && t.router.awaits(t.name): // the turn is going to fail
+		case ended != nil && l.Tool != tool.NameCharge && t.router.awaits(t.name): // the turn is going to fail
 		default:
 			t.answer(ctx, l.Line)
 		}
@@ -122,7 +123,7 @@ func (t *serviceTurn) converse(ctx context.Context) (runner.Reply, error) {
 
 func (t *serviceTurn) answer(ctx context.Context, call Line) {
 	// Tools are listed for a model, which may ask again for what an open job has.
-	if call.Tool == nameListTools {
+	if call.Tool == tool.NameListTools {
 		t.calls.ExpectModel()
 	}
 

@@ -33,7 +33,7 @@ func (f *File) FitProgram(handle string) error {
 	for _, c := range f.Cases {
 		switch {
 		case c.Record == nil:
-			c.at.Refuse("has no record, and the runner of "+handle+" is a program", "write one of its turns with tenure turn show -o case")
+			c.at.Refuse("has no record, and the runner of "+handle+" is a program", "write one of its turns with tenure turn show -o case; the role must have had a journal in that turn")
 		case c.Record.Seat != handle:
 			c.at.Refuse("is a turn of "+display.Text(c.Record.Seat)+", not of "+handle, "rehearse that seat")
 		}
@@ -87,9 +87,9 @@ func (r *Record) Play(ctx context.Context, program Program) Played {
 
 // judge compares the end of a run with the record.
 func (p *playback) judge(reply json.RawMessage, err error) []Failure {
-	unused := p.unused()
+	unused := slices.DeleteFunc(p.unused(), func(i int) bool { return p.Steps[i].Tool == tool.NameListTools }) // a step may have asked for them
 	switch {
-	case err != nil && !p.suspended:
+	case err != nil && (!p.suspended || errors.Is(err, runner.ErrTimedOut)): // a node ignores how a program ends once it has suspended
 		return []Failure{{Check: CheckTurn, Message: err.Error()}}
 	case len(unused) > 0:
 		message := fmt.Sprintf("the program ended, and left %s unused; the first is %s", display.Count(len(unused), "step"), p.describe(unused[0]))
@@ -143,7 +143,7 @@ func (p *playback) missed(path string, body []byte) {
 
 // Call implements runner.Calls.
 func (p *playback) Call(_ context.Context, _, name string, args json.RawMessage) (json.RawMessage, error) {
-	if name == "charge" { // no record has it
+	if name == tool.NameCharge { // no record has it
 		return json.RawMessage(`{"room":true}`), nil
 	}
 
@@ -174,7 +174,9 @@ func (p *playback) take(step int, args json.RawMessage) (json.RawMessage, error)
 	switch {
 	case s.Error != "":
 		return nil, errors.New(s.Error)
-	case s.Tool == "step":
+	case s.Tool == tool.NameStep && members(args)["value"] != nil:
+		return json.RawMessage(`{}`), nil
+	case s.Tool == tool.NameStep:
 		return json.Marshal(map[string]json.RawMessage{"value": s.Value})
 	}
 
@@ -188,7 +190,7 @@ func (p *playback) unbound(name string, args json.RawMessage) string {
 	for _, b := range p.role.Bound(name) {
 		delete(all, b.Argument)
 	}
-	if name == "step" { // a program may record a value without asking for it first
+	if name == tool.NameStep { // a program may record a value without asking for it first
 		delete(all, "value")
 	}
 	args, _ = json.Marshal(all) // it was read from JSON
