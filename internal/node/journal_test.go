@@ -91,7 +91,7 @@ func (*journalDesk) Traits() runner.Traits { return runner.Traits{Resumes: true,
 func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.Calls) (runner.Reply, error) {
 	var mail struct{ Text string }
 	_ = json.Unmarshal(req.Events[0].Data, &mail)
-	opening, _ := json.Marshal(req.Opening())
+	opening, _ := json.Marshal([]any{req.Opening(), req.Events})
 	d.mu.Lock()
 	d.lines = append(d.lines, string(opening))
 	d.mu.Unlock()
@@ -158,8 +158,8 @@ func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.
 func (d *journalDesk) write(id, sender, text string) {
 	d.t.Helper()
 	m := events.Mail{
-		Handle: "support", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Time: time.Now(), Conversation: cmp.Or(sender, "c"),
-		Sender: "email:" + cmp.Or(sender, "ann") + "@c.example", Data: fmt.Appendf(nil, `{"text":%q}`, text),
+		Handle: "support", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Time: time.Now(), Conversation: cmp.Or(sender, "ann"),
+		Sender: "email:" + cmp.Or(sender, "abe") + "@c.example", Data: fmt.Appendf(nil, `{"text":%q}`, text),
 	}
 	if _, err := d.Op.Send(d.t.Context(), m); err != nil {
 		d.t.Fatal(err)
@@ -286,16 +286,27 @@ func TestEachMailHasAJournalOfItsOwn(t *testing.T) {
 	})
 }
 
-func TestMailWithAReusedIDGetsNoRecordedAnswer(t *testing.T) {
-	atJournalDesk(t, func(_ *testing.T, d *journalDesk) {
-		d.write("m", "", "ask park")
-		d.Advance(time.Second)
-		(&shopDesk{frontDesk: d.frontDesk}).decideAnns("dropParked")
-		d.Advance(10 * time.Minute) // until the broker takes the id again
+func TestOnlyARepeatGetsTheAnswersOfMailWithItsID(t *testing.T) {
+	for _, c := range []struct{ name, sender, text, reply, done string }{
+		{"repeat", "ann", "ask park", "ask1", "ask"},
+		{"other words", "ann", "ask park again", "ask2", "ask ask"},
+		{"other sender", "", "ask park", "ask2", "ask ask"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			atJournalDesk(t, func(t *testing.T, d *journalDesk) {
+				d.write("m", "ann", "ask park")
+				d.Advance(time.Second)
+				(&shopDesk{frontDesk: d.frontDesk}).decideAnns("dropParked")
+				d.Advance(10 * time.Minute) // until the broker takes the id again
 
-		d.write("m", "", "ask park")
-		d.expect("m", "ask2", "ask ask")
-	})
+				d.write("m", c.sender, c.text)
+				d.expect("m", c.reply, c.done)
+				if c.name == "repeat" && d.lines[0] != d.lines[1] {
+					t.Errorf("the turns differ: %q", d.lines)
+				}
+			})
+		})
+	}
 }
 
 func TestAnErasureRemovesHerJournalAndTheOpeningsThatQuoteHer(t *testing.T) {

@@ -16,7 +16,8 @@ import (
 // openJournal gives a program's turn its journal, and makes the turn what it was in the first attempt.
 func (w *Worker) openJournal(ctx context.Context, a *attempt) {
 	t, r := a.turn, a.turn.recording
-	earlier := slices.DeleteFunc(w.earlierAttempts(ctx, a), func(e steps.Attempt) bool { return !hadMail(e, t.Events) })
+	earlier := slices.DeleteFunc(w.earlierAttempts(ctx, a), lacksMail)
+	t.keepFirstTime(earlier)
 	earlier = append(w.attemptsBeforeRerun(ctx, a), earlier...)
 	recorded := journal.Fold(earlier, a.box.m.Tenure.Owner.NodeID())
 	if len(recorded) > 0 {
@@ -28,12 +29,24 @@ func (w *Worker) openJournal(ctx context.Context, a *attempt) {
 	t.Journal.Trust() // a program that fails at once has not failed on its opening
 }
 
-// hadMail reports whether an attempt's record proves that it was at this very mail, and not at another with its id and words.
-func hadMail(e steps.Attempt, mail []runner.TriggerEvent) bool {
-	var had runner.TriggerEvent
-	s, _ := e.Step(events.StepMail)
+// lacksMail reports whether a record cannot prove which mail its attempt was at.
+func lacksMail(e steps.Attempt) bool {
+	_, has := e.Step(events.StepMail)
+	return !has
+}
 
-	return len(mail) == 1 && json.Unmarshal(s.Input, &had) == nil && had.ID == mail[0].ID && had.Time.Equal(mail[0].Time)
+// keepFirstTime gives the mail the time that it had in its first attempt. A sender who repeats it stores a copy with a later
+// time, which can run in its place.
+func (t *Turn) keepFirstTime(earlier []steps.Attempt) {
+	if len(earlier) == 0 {
+		return
+	}
+
+	var had runner.TriggerEvent
+	s, _ := earlier[0].Step(events.StepMail)
+	if json.Unmarshal(s.Input, &had) == nil {
+		t.Events[0].Time = had.Time
+	}
 }
 
 // attemptsBeforeRerun returns the attempts of the turns that this one runs again after a person's decision, oldest first.
@@ -59,9 +72,12 @@ func (w *Worker) attemptsBeforeRerun(ctx context.Context, a *attempt) (all []ste
 			return all
 		}
 
-		// The later keys are made from the ids of this work's jobs, but a sender has chosen the first.
+		// All these keys derive from the mail's id, which other mail may have had before.
 		all = append(all, slices.DeleteFunc(attempts, func(e steps.Attempt) bool {
-			return !slices.Equal(e.Chains, t.chains()) || (i == 0 && !hadMail(e, t.Rerun.Events))
+			if i > 0 {
+				return !slices.Equal(e.Chains, t.chains())
+			}
+			return lacksMail(e) || !t.sameWork(e, t.Rerun.Events)
 		})...)
 	}
 

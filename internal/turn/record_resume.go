@@ -61,7 +61,7 @@ func (w *Worker) earlierAttempts(ctx context.Context, a *attempt) []steps.Attemp
 		return nil
 	}
 
-	return slices.DeleteFunc(earlier, func(e steps.Attempt) bool { return !t.sameWork(e) })
+	return slices.DeleteFunc(earlier, func(e steps.Attempt) bool { return !t.sameWork(e, t.Events) })
 }
 
 func (a *attempt) logNotResumed(ctx context.Context, err error) {
@@ -72,13 +72,13 @@ func (a *attempt) logNotResumed(ctx context.Context, err error) {
 
 // sameWork reports whether another attempt had the same mail. Its ids alone do not say so: they can be used again once
 // mail is parked, or its completion has expired.
-func (t *Turn) sameWork(e steps.Attempt) bool {
+func (t *Turn) sameWork(e steps.Attempt, mail []runner.TriggerEvent) bool {
 	if e.Run == t.Run || e.Scope != t.Baggage.Scope || time.Since(e.Began) >= broker.CompletionsStay {
 		return false
 	}
 	return !slices.ContainsFunc(e.Steps, func(s events.TurnStep) bool {
 		var had runner.TriggerEvent
-		return s.Kind == events.StepMail && (json.Unmarshal(s.Input, &had) != nil || !slices.ContainsFunc(t.Events, func(has runner.TriggerEvent) bool {
+		return s.Kind == events.StepMail && (json.Unmarshal(s.Input, &had) != nil || !slices.ContainsFunc(mail, func(has runner.TriggerEvent) bool {
 			return has.ID == had.ID && has.Sender == had.Sender && sameData(has.Data, had.Data) &&
 				slices.EqualFunc(has.Attachments, had.Attachments, func(a, b events.Attachment) bool { return a.Name == b.Name && a.Bytes == b.Bytes })
 		}))

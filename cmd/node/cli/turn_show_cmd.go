@@ -78,7 +78,7 @@ func (c *cli) showTurn(cmd *cobra.Command, handle, id string, full bool) error {
 	case err != nil:
 		return err
 	case len(got.TurnRecord) == 0:
-		return fmt.Errorf("%s has no record of the mail %s: no turn has begun on it, or retention.turns does not keep it; `tenure turn ls %[1]s` lists the records", handle, display.Text(id))
+		return fmt.Errorf("%s has no record of the mail %s: no turn has begun on it, it was erased, or retention.turns does not keep it; `tenure turn ls %[1]s` lists the records", handle, display.Text(id))
 	case c.format == formatCase:
 		return c.writeCase(cmd, handle, id, got.TurnRecord)
 	}

@@ -179,7 +179,7 @@ func (j *Journal) Diverge(why string) {
 	defer j.mu.Unlock()
 	if j.continued && !j.diverged {
 		j.diverged = true
-		j.recorder.Add(events.TurnStep{Kind: events.StepDiverged, Text: why})
+		j.recorder.Add(events.TurnStep{Kind: events.StepDiverged, Text: why + "; if a prompt or an argument has a time or a random value, get that with turn.step"})
 	}
 }
 
@@ -199,6 +199,6 @@ func (j *Journal) Finish() {
 	j.mu.Unlock()
 
 	if unused > 0 {
-		j.Diverge(fmt.Sprintf("the program did not ask again for %d of the model's recorded answers; see whether its prompts have a time or another value that changes", unused))
+		j.Diverge(fmt.Sprintf("the program did not ask again for %d of the model's recorded answers", unused))
 	}
 }

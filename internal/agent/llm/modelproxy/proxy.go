@@ -172,7 +172,7 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	to, found := routes[r.URL.EscapedPath()]
 	q := &request{route: to, began: time.Now()}
 	if !found || p.address(to.api) == "" || r.Method != http.MethodPost {
-		err := refusedError{fmt.Errorf("only POSTs that generate, compact or count tokens in the protocol %s pass", p.cfg.API), http.StatusForbidden}
+		err := refusedError{fmt.Errorf("only POSTs that generate, compact or count tokens in the protocol %s pass; for anything else, such as embeddings, the agent needs an address and a key of its own", p.cfg.API), http.StatusForbidden}
 		if found && r.Method == http.MethodPost {
 			p.recordFailure(q, charge{}, err)
 		}
