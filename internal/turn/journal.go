@@ -17,7 +17,7 @@ import (
 func (w *Worker) openJournal(ctx context.Context, a *attempt) {
 	t, r := a.turn, a.turn.recording
 	earlier := slices.DeleteFunc(w.earlierAttempts(ctx, a), lacksMail)
-	t.keepFirstTime(earlier)
+	t.keepFirstCopy(earlier)
 	earlier = append(w.attemptsBeforeRerun(ctx, a), earlier...)
 	recorded := journal.Fold(earlier, a.box.m.Tenure.Owner.NodeID())
 	if len(recorded) > 0 {
@@ -35,9 +35,9 @@ func lacksMail(e steps.Attempt) bool {
 	return !has
 }
 
-// keepFirstTime gives the mail the time that it had in its first attempt. A sender who repeats it stores a copy with a later
-// time, which can run in its place.
-func (t *Turn) keepFirstTime(earlier []steps.Attempt) {
+// keepFirstCopy makes the mail what it was in its first attempt. A sender who repeats it stores a copy, which can run in its
+// place. That has a later time, and may have come with another token.
+func (t *Turn) keepFirstCopy(earlier []steps.Attempt) {
 	if len(earlier) == 0 {
 		return
 	}
@@ -45,7 +45,8 @@ func (t *Turn) keepFirstTime(earlier []steps.Attempt) {
 	var had runner.TriggerEvent
 	s, _ := earlier[0].Step(events.StepMail)
 	if json.Unmarshal(s.Input, &had) == nil {
-		t.Events[0].Time = had.Time
+		e := &t.Events[0]
+		e.Time, e.Actor, e.SenderName = had.Time, had.Actor, had.SenderName
 	}
 }
 
@@ -72,7 +73,7 @@ func (w *Worker) attemptsBeforeRerun(ctx context.Context, a *attempt) (all []ste
 			return all
 		}
 
-		// All these keys derive from the mail's id, which other mail may have had before.
+		// The later keys are made from the ids of this work's jobs, but a sender has chosen the first.
 		all = append(all, slices.DeleteFunc(attempts, func(e steps.Attempt) bool {
 			if i > 0 {
 				return !slices.Equal(e.Chains, t.chains())

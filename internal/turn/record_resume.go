@@ -2,7 +2,6 @@ package turn
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"time"
 
@@ -77,19 +76,8 @@ func (t *Turn) sameWork(e steps.Attempt, mail []runner.TriggerEvent) bool {
 		return false
 	}
 	return !slices.ContainsFunc(e.Steps, func(s events.TurnStep) bool {
-		var had runner.TriggerEvent
-		return s.Kind == events.StepMail && (json.Unmarshal(s.Input, &had) != nil || !slices.ContainsFunc(mail, func(has runner.TriggerEvent) bool {
-			return has.ID == had.ID && has.Sender == had.Sender && sameData(has.Data, had.Data) &&
-				slices.EqualFunc(has.Attachments, had.Attachments, func(a, b events.Attachment) bool { return a.Name == b.Name && a.Bytes == b.Bytes })
-		}))
+		return s.Kind == events.StepMail && !slices.ContainsFunc(mail, func(has runner.TriggerEvent) bool { return has.Repeats(s.Input) })
 	})
-}
-
-func sameData(a, b json.RawMessage) bool {
-	if len(a) == 0 {
-		a = json.RawMessage("null") // as it is recorded
-	}
-	return tool.SameCall("", a) == tool.SameCall("", b)
 }
 
 // unstepped returns the calls on record that the steps do not have with the same outcome. The model has read the

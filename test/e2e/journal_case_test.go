@@ -36,13 +36,13 @@ func noter() {
 		return line
 	}
 	call := func(name, args string) map[string]any {
-		fmt.Printf(`{"type":"call","id":"1","tool":%q,"args":%s}`+"\n", name, args)
+		fmt.Fprintf(os.Stdout, `{"type":"call","id":"1","tool":%q,"args":%s}`+"\n", name, args)
 		return next()
 	}
 	ask := func(words string) {
 		messages, _ := json.Marshal(read)
 		body := fmt.Sprintf(`{"model":"m","messages":[{"role":"user","content":%q},{"role":"user","content":%q}]}`, messages, words)
-		r, _ := http.NewRequest(http.MethodPost, os.Getenv("OPENAI_BASE_URL")+"/chat/completions", strings.NewReader(body)) //nolint:noctx // the node ends it
+		r, _ := http.NewRequest(http.MethodPost, os.Getenv("OPENAI_BASE_URL")+"/chat/completions", strings.NewReader(body))
 		r.Header.Set("Authorization", "Bearer "+os.Getenv("OPENAI_API_KEY"))
 		if answer, err := http.DefaultClient.Do(r); err == nil {
 			text, _ := io.ReadAll(answer.Body)
@@ -66,7 +66,7 @@ func noter() {
 	if changed("end") == "usual" {
 		ask("last")
 	}
-	fmt.Printf(`{"type":"done","reply":{"text":"%s reply"}}`+"\n", changed("reply"))
+	fmt.Fprintf(os.Stdout, `{"type":"done","reply":{"text":"%s reply"}}`+"\n", changed("reply"))
 }
 
 // The turn is killed once, so its case has steps of two attempts. The node has stopped by the time it is played.

@@ -27,7 +27,7 @@ const askerArg = "test-asker"
 func asker() {
 	in := bufio.NewScanner(os.Stdin)
 	call := func(name, args string) (value string) {
-		fmt.Printf(`{"type":"call","id":"1","tool":%q,"args":%s}`+"\n", name, args)
+		fmt.Fprintf(os.Stdout, `{"type":"call","id":"1","tool":%q,"args":%s}`+"\n", name, args)
 		var result struct{ Value json.RawMessage }
 		in.Scan()
 		_ = json.Unmarshal(in.Bytes(), &result)
@@ -47,7 +47,7 @@ func asker() {
 		padding, _ := strconv.Atoi(os.Getenv("PADDING"))
 		for range cmp.Or(times, 6) {
 			body := fmt.Sprintf(`{"model":"m","messages":[{"role":"user","content":%q}]}`, strings.Repeat("a", padding)+read)
-			r, _ := http.NewRequest(http.MethodPost, os.Getenv("OPENAI_BASE_URL")+"/chat/completions", strings.NewReader(body)) //nolint:noctx // the node ends it
+			r, _ := http.NewRequest(http.MethodPost, os.Getenv("OPENAI_BASE_URL")+"/chat/completions", strings.NewReader(body))
 			r.Header.Set("Authorization", "Bearer "+os.Getenv("OPENAI_API_KEY"))
 			if answer, err := http.DefaultClient.Do(r); err == nil {
 				text, _ := io.ReadAll(answer.Body)
@@ -66,7 +66,7 @@ func asker() {
 			read = fmt.Sprintf("took %d ", time.Since(began))
 		}
 		reply, _ := json.Marshal(fmt.Sprint(read, os.Environ()))
-		fmt.Printf(`{"type":"done","reply":%s}`+"\n", reply)
+		fmt.Fprintf(os.Stdout, `{"type":"done","reply":%s}`+"\n", reply)
 	}
 }
 

@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -25,6 +26,22 @@ type TriggerEvent struct {
 	Subject      string              `json:"subject,omitempty"`
 	Baggage      events.Baggage      `json:"-"`
 	Attachments  []events.Attachment `json:"attachments,omitempty"`
+}
+
+// Repeats reports whether e is the mail that a step has recorded, or its sender's repeat of that.
+func (e TriggerEvent) Repeats(recorded json.RawMessage) bool {
+	var had TriggerEvent
+	if json.Unmarshal(recorded, &had) != nil {
+		return false
+	}
+	if len(e.Data) == 0 {
+		e.Data = json.RawMessage("null") // as it is recorded
+	}
+
+	sameOwner := e.ID == had.ID && e.Sender == had.Sender && e.Source == had.Source
+	sameFiles := slices.EqualFunc(e.Attachments, had.Attachments, func(a, b events.Attachment) bool { return a.Name == b.Name && a.Digest == b.Digest })
+
+	return sameOwner && sameFiles && tool.SameCall("", e.Data) == tool.SameCall("", had.Data)
 }
 
 // Request is one attempt at one turn.

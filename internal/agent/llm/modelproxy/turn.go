@@ -83,7 +83,7 @@ func (p *Proxy) admitToTurn(ctx context.Context, q *request) error {
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(p.life, cancel)() // Close waits for this request
+	defer context.AfterFunc(p.life, cancel)() //nolint:contextcheck // Close waits for this request, so it must end with the proxy too
 
 	if err := p.deps.Turn.Admit(ctx); err != nil {
 		p.settle(q, charge{})

@@ -1,7 +1,6 @@
 package cases
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
@@ -35,16 +34,19 @@ func Journaled(attempts []steps.Attempt) bool {
 // ExportRecord writes the last of a program's attempts at a mail, which are oldest first, as a file with one case.
 func ExportRecord(name string, attempts []steps.Attempt) ([]byte, error) {
 	last := attempts[len(attempts)-1]
+	attempts, mail := atMailOf(last, attempts)
+	if mail == nil {
+		return nil, errLacksSteps
+	}
 	used, err := usedSteps(attempts)
 	if err != nil {
 		return nil, err
 	}
-	past := Past{Steps: used}
-	mail, opening := past.steps(events.StepMail), past.steps(events.StepOpening)
-	if len(mail) != 1 || len(opening) != 1 {
+	opening := Past{Steps: used}.steps(events.StepOpening)
+	if len(opening) != 1 {
 		return nil, errLacksSteps
 	}
-	if err := startsAlone(mail[0].Input); err != nil {
+	if err := startsAlone(mail); err != nil {
 		return nil, err
 	}
 
@@ -52,7 +54,7 @@ func ExportRecord(name string, attempts []steps.Attempt) ([]byte, error) {
 	w.line("# A past turn. It has a customer's words and the model's reasoning: take care with whom you share this file.")
 	w.line("cases:\n  - name: %s\n    record:", quote(name))
 	w.line("      seat: %s\n      work_key: %s", quote(last.Handle), quote(last.WorkKey))
-	w.line("      mail: %s\n      opening: %s\n      steps:", flow(mail[0].Input), flow(opening[0].Output))
+	w.line("      mail: %s\n      opening: %s\n      steps:", flow(mail), flow(opening[0].Output))
 	suspended := false
 	for _, s := range used {
 		switch s.Kind {
@@ -74,6 +76,25 @@ func ExportRecord(name string, attempts []steps.Attempt) ([]byte, error) {
 	}
 
 	return w.Bytes(), nil
+}
+
+// atMailOf returns the attempts at the same mail as last, since an id can be used again, and that mail as the first of them had it.
+func atMailOf(last steps.Attempt, all []steps.Attempt) (same []steps.Attempt, first json.RawMessage) {
+	var mail runner.TriggerEvent
+	s, _ := last.Step(events.StepMail)
+	if json.Unmarshal(s.Input, &mail) != nil {
+		return nil, nil
+	}
+
+	for _, a := range slices.Backward(all) {
+		had, _ := a.Step(events.StepMail)
+		if mail.Repeats(had.Input) {
+			same = slices.Insert(same, 0, a)
+			first = had.Input
+		}
+	}
+
+	return same, first
 }
 
 // usedSteps returns what the last attempt has got from the journal, and then its own steps.
@@ -117,11 +138,6 @@ func inherited(earlier []steps.Attempt, last steps.Attempt) (all []events.TurnSt
 		return nil, nil
 	}
 
-	mail, _ := last.Step(events.StepMail)
-	earlier = slices.DeleteFunc(slices.Clone(earlier), func(a steps.Attempt) bool { // an id can be used again
-		had, _ := a.Step(events.StepMail)
-		return !bytes.Equal(had.Input, mail.Input)
-	})
 	recorded := journal.Fold(earlier, last.Owner.NodeID())
 	if len(recorded) < resumed.Taken {
 		return nil, errLacksSteps

@@ -204,7 +204,7 @@ const maxShown = 600
 // contrast shows two values below each other. Of long ones it shows the place where they first differ.
 func contrast(recorded, now json.RawMessage) string {
 	spell := func(value json.RawMessage) []rune {
-		sorted := jsontext.Value(slices.Clone(value))
+		sorted := slices.Clone(value)
 		_ = sorted.Format(jsontext.ReorderRawObjects(true)) // else it is shown as it is
 
 		return []rune(string(sorted))

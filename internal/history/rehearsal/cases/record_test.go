@@ -116,7 +116,7 @@ func TestAFileMustFitItsProgram(t *testing.T) {
 
 // attemptWith returns an attempt at the mail m with these further steps.
 func attemptWith(more ...events.TurnStep) steps.Attempt {
-	a := steps.Attempt{Handle: "lead", WorkKey: "k", Steps: append([]events.TurnStep{{Kind: events.StepMail, Input: []byte(`{"id":"m"}`)}}, more...)}
+	a := steps.Attempt{Handle: "lead", WorkKey: "k", Steps: append([]events.TurnStep{{Kind: events.StepMail, Input: []byte(`{"id":"m","data":null}`)}}, more...)}
 	for i := range a.Steps {
 		a.Steps[i].Number = i + 1
 	}
@@ -184,8 +184,8 @@ func TestATurnThatCannotBePlayedIsNotWritten(t *testing.T) {
 		"lacks steps":      attemptWith(opened, events.TurnStep{Kind: events.StepResumed, Taken: 1}, completed),
 		"step 3 (answer)":  attemptWith(opened, events.TurnStep{Kind: events.StepAnswer}, completed),
 		"step 3 (call)":    attemptWith(opened, events.TurnStep{Kind: events.StepCall, Redacted: true}, completed),
-		"has files":        withMail(`{"attachments":[{"name":"a"}]}`),
-		"after a job":      withMail(`{"type":"` + events.JobFinished + `"}`),
+		"has files":        withMail(`{"data":null,"attachments":[{"name":"a"}]}`),
+		"after a job":      withMail(`{"type":"` + events.JobFinished + `","data":{}}`),
 		"or a question; c": withMail(`{"type":"` + events.A2AMessage + `","data":{"reply":1}}`),
 	} {
 		if _, err := cases.ExportRecord("m", []steps.Attempt{a}); err == nil || !strings.Contains(err.Error(), want) {
