@@ -101,7 +101,7 @@ func TestCompanyApplyOnAFleet(t *testing.T) {
 
 // TestRunnerChangesWhileATurnRuns proves that a turn in flight ends on the runner
 // that it began with, that the next one has the new runner, and that the seat
-// stays where it is, under its tenure.
+// stays where it is, under its tenure. That would end if its failover changed with the runner.
 func TestRunnerChangesWhileATurnRuns(t *testing.T) {
 	t.Parallel()
 	dir, url := fleettest.AgentDir(t), externalBroker(t)
@@ -111,7 +111,7 @@ func TestRunnerChangesWhileATurnRuns(t *testing.T) {
 	a.await(30*time.Second, `msg=turn_started .*event=old`)
 	fleettest.AwaitNote(t, dir, "worker call 1 epoch 1")
 
-	a.must(nil, "company", "apply", companyFile(t, "echo.yaml", seatLine("worker", ""), seatLine("sink", "")), "--reason", "it echoes from now on")
+	a.must(nil, "company", "apply", companyFile(t, "echo.yaml", seatLine("worker", ", failover: patient"), seatLine("sink", "")), "--reason", "it echoes from now on")
 	fleettest.Eventually(t, 30*time.Second, "the node has revision 2", func() bool { return revisions(a)["a"] == 2 })
 	fleettest.OpenGate(t, dir, 1)
 	var first, next completionJSON
