@@ -336,9 +336,11 @@ func TestAnErasureRemovesHerJournalAndTheOpeningsThatQuoteHer(t *testing.T) {
 			t.Fatalf("the journals are %s, and his opening is %s", got, d.lines[2])
 		}
 
-		files, _ := (&sagaShop{t: t, nodes: map[string]*hosted{"a": d.node}}).exportSender("email:zelda@c.example")
-		if records := files["records.json"]; strings.Contains(records, "boris") || !strings.Contains(records, "ask2") {
-			t.Errorf("her export has his opening, or lacks her answer: %s", records)
+		for sender, answer := range map[string]string{"carl": "ask1", "zelda": "ask2"} {
+			files, _ := (&sagaShop{t: t, nodes: map[string]*hosted{"a": d.node}}).exportSender("email:" + sender + "@c.example")
+			if records := files["records.json"]; strings.Contains(records, `"kind":"opening"`) || !strings.Contains(records, answer) {
+				t.Errorf("the export of %s has an opening, which may quote others, or lacks the answer: %s", sender, records)
+			}
 		}
 
 		d.graphql(`mutation {erase(sender: "zelda@c.example", reason: "asked") {id}}`, "era-")
