@@ -35,6 +35,7 @@ func (w *Worker) resume(ctx context.Context, a *attempt) []events.TurnStep {
 		r.Add(events.TurnStep{Kind: events.StepResumed, From: p.From, Taken: len(p.Steps)})
 	}
 	r.Progress = p.Steps
+
 	return p.Steps
 }
 

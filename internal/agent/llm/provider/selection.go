@@ -91,5 +91,6 @@ func (s Selection) named(c company.Company, name string, used []company.ModelCho
 	case s.Model != "":
 		return []company.ModelChoice{{Provider: p, Name: s.Model}}, nil
 	}
+
 	return nil, fmt.Errorf("no role uses the provider %s with a model that it names; name one of its models with --model", name)
 }
