@@ -72,7 +72,7 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 }
 
 // respelled returns a line whose texts have no escapes but those that they need. A program may put the line into its prompt as
-// it is, and a value that was read from the record may have other escapes than it had at first.
+// it is, and the record may escape a value differently.
 func respelled(line []byte) []byte {
 	value := jsontext.Value(line)
 	if value.Format(jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true), jsontext.EscapeForJS(true)) != nil {

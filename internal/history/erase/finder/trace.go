@@ -288,31 +288,6 @@ func (t *Trace) record(work, part string, data []byte) error {
 	return nil
 }
 
-// opening reads what a program was told beside its mail. That belongs to the work, and also to whom it quotes: the rows of the
-// memory, and those who wrote in the thread. It names no work, so another customer loses only this step.
-func (t *Trace) opening(work string, data []byte) error {
-	var e struct {
-		Conversation string
-		Steps        []struct{ Input []events.RowID }
-	}
-	if err := json.Unmarshal(data, &e); err != nil {
-		return err
-	}
-
-	t.linkWork(work)
-	if e.Conversation != "" {
-		t.links = append(t.links, threadLink(t.Seat, e.Conversation))
-	}
-	for _, s := range e.Steps {
-		for _, id := range s.Input {
-			_, key, _ := id.Split()
-			t.linkWork(key)
-		}
-	}
-
-	return nil
-}
-
 // launch reads steps of the job with a key. They outlast the job's record, so they have its links. The records of one job
 // are found together, although only the later ones name the mail that joined it.
 func (t *Trace) launch(key string, data []byte) error {
