@@ -3,6 +3,7 @@ package sim_test
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -62,39 +63,55 @@ func TestModelResumesAfterEachStep(t *testing.T) {
 	}
 }
 
-// TestSeedsResumeBesideAFormerHolder: holders are cut off from all but TURNS's delayed writes, or killed, again and again.
-// Steps of former holders land while their successors work, and some steps are lost.
+// breakHolders has holders killed, or cut off from all but TURNS's delayed writes, at up to three of the first moments.
+// Steps of former holders land late, while their successors work, and some steps are lost.
+func (s *shopFleet) breakHolders(draw *rand.Rand, first int64) (faults int, late time.Duration) {
+	planned := map[int64]int{}
+	for range 3 {
+		planned[1+draw.Int64N(first)] = draw.IntN(4)
+	}
+	late = time.Duration(10+draw.IntN(15)) * time.Second
+
+	var moments atomic.Int64
+	s.at = func(n *nodetest.Node, _ string) {
+		switch fault, now := planned[moments.Add(1)]; {
+		case !now:
+		case fault == 0:
+			s.kill(n)
+		case fault == 1:
+			n.Conn.Faults.DropAnswer(events.StreamTurns, ">", 2)
+		default: // it loses its lease within this step, and its steps land late
+			n.Conn.Faults.DropWrite(events.StreamFleet, ">", 1000)
+			n.Conn.Faults.LandLate(events.StreamTurns, ">", 1000, late)
+			_ = pass(s.t.Context(), late)
+		}
+	}
+
+	return len(planned), late
+}
+
+// unsoldAfter is unsold for a person who looks only once what former holders had under way has landed.
+func (s *shopFleet) unsoldAfter(late time.Duration) func(events.JobRecorded) bool {
+	return func(j events.JobRecorded) bool {
+		s.Advance(late)
+		return s.unsold(j)
+	}
+}
+
 func TestSeedsResumeBesideAFormerHolder(t *testing.T) {
 	for n := *seed; n < *seed+uint64(*seeds); n++ {
 		t.Run(fmt.Sprint("seed=", n), func(t *testing.T) {
-			draw := drawFor(n, "resume")
 			inShop(t, protocols[n%3], "abcd", "", styleFor(n)+", when_broken: again", doesCalls, func(t *testing.T, s *shopFleet) {
-				faults := map[int64]int{}
-				for range 3 {
-					faults[1+draw.Int64N(momentsOfOrders)] = draw.IntN(4)
-				}
-				late := time.Duration(10+draw.IntN(15)) * time.Second
-				var moments atomic.Int64
-				s.at = func(n *nodetest.Node, _ string) {
-					switch fault, now := faults[moments.Add(1)]; {
-					case !now:
-					case fault == 0:
-						s.kill(n)
-					case fault == 1:
-						n.Conn.Faults.DropAnswer(events.StreamTurns, ">", 2)
-					default: // it loses its lease within this step, and its steps land late
-						n.Conn.Faults.DropWrite(events.StreamFleet, ">", 1000)
-						n.Conn.Faults.LandLate(events.StreamTurns, ">", 1000, late)
-						_ = pass(t.Context(), late)
-					}
-				}
+				faults, late := s.breakHolders(drawFor(n, "resume"), momentsOfOrders)
 				s.write("m", "chat:ada", "c", tenOrders)
-				_, c := s.awaitDecided("m", s.unsold)
-				if sold := s.sales(); c.Outcome != events.OutcomeDone || repeated(sold) || len(sold) != 10 {
+				_, c := s.awaitDecided("m", s.unsoldAfter(late))
+				all := s.endpoint.Requests()
+				unknown := strings.Count(textOf(all[len(all)-1].Messages), "the call may have been made") // approved calls, which this model does not repeat
+				if sold := s.sales(); c.Outcome != events.OutcomeDone || repeated(sold) || len(sold)+unknown < 10 {
 					t.Errorf("%s: %s; the shop sold %v", c.Outcome, c.Why, sold)
 				}
-				if requests := len(s.endpoint.Requests()); requests > 11+3*len(faults) {
-					t.Errorf("%d requests, of which 11 are needed, after %d faults", requests, len(faults))
+				if requests := len(all); requests > 11+3*faults {
+					t.Errorf("%d requests, of which 11 are needed, after %d faults", requests, faults)
 				}
 				s.Advance(2 * late)
 				history := textOf(s.say("next", "chat:ada", "c", "thanks").Messages)

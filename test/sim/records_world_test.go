@@ -43,6 +43,8 @@ type shopFleet struct {
 	service  atomic.Pointer[deployed] // if the seat has one
 	careless atomic.Pointer[careless] // runs the program simulated
 
+	asked atomic.Int64 // the requests that the program journaled has paid for
+
 	sold []string // guarded by mu
 }
 
@@ -88,6 +90,9 @@ func (s *shopFleet) open(id string) {
 		g.ServiceDial = func(ctx context.Context, _, _ string) (net.Conn, error) { return s.service.Load().dial(ctx) }
 		if strings.Contains(s.document, "[simulated") {
 			g.Runner = func(company.Role) runner.Runner { return simulated{&s.careless, strings.Contains(s.document, "cli:")} }
+		}
+		if strings.Contains(s.document, "[journaled") {
+			g.Runner = func(company.Role) runner.Runner { return journaled{s, n} }
 		}
 
 		order := func(_ context.Context, _ tool.Call, a orderArgs) (any, error) { return s.sell(n, a.Item) }

@@ -192,3 +192,27 @@ func FuzzRequestOfATurn(f *testing.F) {
 		}
 	})
 }
+
+// BenchmarkReplay measures the node's part of a request that the journal answers.
+func BenchmarkReplay(b *testing.B) {
+	message := `{"role":"user","content":"` + strings.Repeat(`Where is the parcel for Zoë?\n`, 33) + `"}`
+	for _, messages := range []int{1, 100} {
+		body := `{"model":"m","messages":[` + strings.Repeat(message+",", messages-1) + message + `]}`
+		b.Run(fmt.Sprintf("%dKB", messages), func(b *testing.B) {
+			paid := 0
+			p := new(keepingTurn).proxy(b, "openai-chat", "http://model.invalid"+chat, uncapped, endpoint(func(*http.Request) (int, io.Reader) {
+				paid++
+				return 200, strings.NewReader("{" + chatUsage + "}")
+			}))
+			post(b.Context(), p, chat, body)
+
+			b.ReportAllocs()
+			for b.Loop() {
+				post(b.Context(), p, chat, body)
+			}
+			if paid != 1 {
+				b.Fatalf("%d requests were paid for", paid)
+			}
+		})
+	}
+}
