@@ -157,9 +157,11 @@ func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.
 
 func (d *journalDesk) write(id, sender, text string) {
 	d.t.Helper()
+	route := time.Now().Format("r150405") // a repeat may differ in these
 	m := events.Mail{
 		Handle: "support", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Time: time.Now(), Conversation: cmp.Or(sender, "ann"),
 		Sender: "email:" + cmp.Or(sender, "abe") + "@c.example", Data: fmt.Appendf(nil, `{"text":%q}`, text),
+		SenderName: route, Actor: route, Subject: route,
 	}
 	if _, err := d.Op.Send(d.t.Context(), m); err != nil {
 		d.t.Fatal(err)

@@ -36,7 +36,7 @@ func lacksMail(e steps.Attempt) bool {
 }
 
 // keepFirstCopy makes the mail what it was in its first attempt. A sender who repeats it stores a copy, which can run in its
-// place. That has a later time, and may have come with another token.
+// place. That has a later time, and may have come with another token or by another route.
 func (t *Turn) keepFirstCopy(earlier []steps.Attempt) {
 	if len(earlier) == 0 {
 		return
@@ -47,6 +47,7 @@ func (t *Turn) keepFirstCopy(earlier []steps.Attempt) {
 	if json.Unmarshal(s.Input, &had) == nil {
 		e := &t.Events[0]
 		e.Time, e.Actor, e.SenderName = had.Time, had.Actor, had.SenderName
+		e.Type, e.Source, e.Subject = had.Type, had.Source, had.Subject
 	}
 }
 

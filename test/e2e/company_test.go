@@ -101,7 +101,7 @@ func TestCompanyApplyOnAFleet(t *testing.T) {
 
 // TestRunnerChangesWhileATurnRuns proves that a turn in flight ends on the runner
 // that it began with, that the next one has the new runner, and that the seat
-// stays where it is, under its tenure. That would end if its failover changed with the runner.
+// stays where it is, under its tenure. Both revisions have the same failover, since a change of it would end the tenure.
 func TestRunnerChangesWhileATurnRuns(t *testing.T) {
 	t.Parallel()
 	dir, url := fleettest.AgentDir(t), externalBroker(t)

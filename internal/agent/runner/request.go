@@ -3,10 +3,10 @@ package runner
 import (
 	"context"
 	"encoding/json"
-	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/mail/journal"
 )
@@ -34,14 +34,22 @@ func (e TriggerEvent) Repeats(recorded json.RawMessage) bool {
 	if json.Unmarshal(recorded, &had) != nil {
 		return false
 	}
-	if len(e.Data) == 0 {
-		e.Data = json.RawMessage("null") // as it is recorded
+
+	return e.ID == had.ID && !e.owner().Differs(had.owner()) && e.content() == had.content()
+}
+
+func (e TriggerEvent) owner() mailid.Owner {
+	return mailid.Owner{Sender: e.Sender, Conversation: e.Conversation, Source: e.Source}
+}
+
+// content is the same for a mail and for its record, which has null for no data, and other escapes.
+func (e TriggerEvent) content() string {
+	data := []byte("null")
+	if len(e.Data) > 0 {
+		data, _ = json.Marshal(e.Data) // a mail's data is JSON
 	}
 
-	sameOwner := e.ID == had.ID && e.Sender == had.Sender && e.Source == had.Source
-	sameFiles := slices.EqualFunc(e.Attachments, had.Attachments, func(a, b events.Attachment) bool { return a.Name == b.Name && a.Digest == b.Digest })
-
-	return sameOwner && sameFiles && tool.SameCall("", e.Data) == tool.SameCall("", had.Data)
+	return mailid.ContentOf(data, e.Attachments)
 }
 
 // Request is one attempt at one turn.
