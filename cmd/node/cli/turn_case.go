@@ -77,7 +77,7 @@ func (c *cli) writeJournalCase(cmd *cobra.Command, handle, id string) error {
 	case err != nil:
 		return err
 	case got.JournalCase == "":
-		return fmt.Errorf("the journal of %s has expired or was erased; send the mail again, and write that turn", display.Text(id))
+		return fmt.Errorf("the journal of %s has expired or was erased; send the mail again with a new id, and write that turn", display.Text(id))
 	}
 	warn(cmd, "the case has a customer's words and the model's reasoning, and erasing the customer will not reach it; commit or share it only if nothing in it is personal")
 	_, err = io.WriteString(cmd.OutOrStdout(), got.JournalCase)

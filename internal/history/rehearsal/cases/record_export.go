@@ -78,7 +78,8 @@ func ExportRecord(name string, attempts []steps.Attempt) ([]byte, error) {
 	return w.Bytes(), nil
 }
 
-// atMailOf returns the attempts at the same mail as last, since an id can be used again, and that mail as the first of them had it.
+// atMailOf returns last and the attempts that it goes on from, and their mail as the first of them had it. An id can be used
+// again, so attempts at other mail are left out, and so are those before one that began anew.
 func atMailOf(last steps.Attempt, all []steps.Attempt) (same []steps.Attempt, first json.RawMessage) {
 	var mail runner.TriggerEvent
 	s, _ := last.Step(events.StepMail)
@@ -88,9 +89,15 @@ func atMailOf(last steps.Attempt, all []steps.Attempt) (same []steps.Attempt, fi
 
 	for _, a := range slices.Backward(all) {
 		had, _ := a.Step(events.StepMail)
-		if mail.Repeats(had.Input) {
-			same = slices.Insert(same, 0, a)
-			first = had.Input
+		if !mail.Repeats(had.Input) {
+			continue
+		}
+
+		same = slices.Insert(same, 0, a)
+		first = had.Input
+		_, opened := a.Step(events.StepOpening)
+		if _, resumed := a.Step(events.StepResumed); opened && !resumed {
+			break
 		}
 	}
 

@@ -127,7 +127,7 @@ func (p *playback) describe(step int) string {
 func (p *playback) missed(path string, body []byte) {
 	message := "the program made one request more than the record has"
 	if i := slices.IndexFunc(p.Steps, func(s Step) bool { return p.journal.Unused(s.Request) }); i >= 0 {
-		message = "the program's request differs from " + p.describe(i) + ", of which the record has only a digest; a prompt, a tool or a setting has changed. If you meant that, send the mail again and write a new case"
+		message = "the program's request differs from " + p.describe(i) + ", of which the record has only a digest; a prompt, a tool or a setting has changed. If you meant that, send the mail again with a new id, and write a new case"
 	}
 	if strings.HasSuffix(path, "_tokens") {
 		message = "the program had the provider count tokens, which no record has"

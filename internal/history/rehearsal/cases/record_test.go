@@ -160,6 +160,23 @@ func TestACaseHasOnlyTheStepsThatTheLastAttemptUsed(t *testing.T) {
 	}
 }
 
+func TestACaseHasTheMailWithWhichItsJournalBegan(t *testing.T) {
+	sentAt := func(hour int, more ...events.TurnStep) steps.Attempt {
+		a := attemptWith(more...)
+		a.Steps[0].Input = fmt.Appendf(nil, `{"id":"m","time":"2030-01-01T0%d:00:00Z"}`, hour)
+
+		return a
+	}
+	r := exportRecord(t,
+		sentAt(1, opened, answerStep("old", "of mail whose id has expired")),
+		sentAt(2, opened, answerStep("1", "a")),
+		sentAt(3, events.TurnStep{Kind: events.StepResumed, Taken: 2}, answerStep("2", "b"), completed))
+
+	if r.Mail.Time.Hour() != 2 || len(r.Steps) != 2 {
+		t.Errorf("the case has the mail of %s, and %d steps", r.Mail.Time, len(r.Steps))
+	}
+}
+
 func TestACaseMayEndWithACallThatSuspends(t *testing.T) {
 	waits := events.TurnStep{Kind: events.StepCall, Tool: "crm__get", Input: []byte(`{"id":1}`), Error: "approval required", Final: true}
 	doc, err := cases.ExportRecord("m", []steps.Attempt{attemptWith(opened, waits, events.TurnStep{Kind: events.StepEnded, Outcome: "suspended"})})
