@@ -183,7 +183,7 @@ func (k *keeper) wait(ctx context.Context, command *subprocess.Child) Status {
 	ended := context.Cause(ctx)
 	_ = command.End(context.WithoutCancel(ctx), subprocess.Farewell{Polite: ended == nil, Soon: true}) // Stop looks for survivors
 	if k.model != nil {
-		k.model.Close(answerGrace)
+		k.model.Close(modelproxy.AnswerGrace)
 		k.steps.close()
 	}
 	if err := k.endLoan(); err != nil {

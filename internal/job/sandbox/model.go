@@ -24,8 +24,6 @@ import (
 const (
 	// countFile, in controlDir, has what the model proxy has counted so far. It outlasts a keeper that is killed.
 	countFile = "usage.json"
-	// answerGrace is how long a keeper still reads the model's answers after its command has exited.
-	answerGrace = 30 * time.Second
 	// correctFor is how long after its start a launch's charge can be corrected. The ledger forgets a charge a day
 	// later, and would then add the correction to it.
 	correctFor = (budget.CountDays - 1) * 24 * time.Hour

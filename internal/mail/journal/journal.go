@@ -55,6 +55,7 @@ type Journal struct {
 	stored    func(context.Context)
 	continued bool // an earlier attempt has left steps
 	diverged  bool
+	unread    bool // see StopReading
 }
 
 // New returns the journal of an attempt, which takes over recorded, and adds new steps to the recorder.
@@ -71,6 +72,9 @@ func (j *Journal) next(question string) string {
 func (j *Journal) use(question string, s events.TurnStep) {
 	j.answered[question]++
 	delete(j.unused, s.Digest)
+	if j.unread {
+		return
+	}
 
 	j.suspects = s.Digest
 	if s.Kind == events.StepAnswer {
@@ -154,6 +158,17 @@ func (j *Journal) Trust() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.suspects, j.answer = "", ""
+}
+
+// StopReading says that the program has ended. It cannot have failed on an answer that comes later, so the next attempt gets that.
+func (j *Journal) StopReading() {
+	if j == nil {
+		return
+	}
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.unread = true
 }
 
 // Suspects returns the digests of the steps on which a program that fails now may have failed, with spaces between them. The next

@@ -47,6 +47,10 @@ const (
 	abandonedFor = 5 * time.Minute
 )
 
+// AnswerGrace is how long answers are still read after the command has exited. One that is cut off counts as if the model had
+// written up to its limit.
+const AnswerGrace = 30 * time.Second
+
 // The headers that pass. Others could choose another account or route at a gateway, or have the answer come
 // compressed or without its usage.
 var (
@@ -93,7 +97,7 @@ type Proxy struct {
 	pinned atomic.Pointer[string] // see pinModel
 
 	life   context.Context // of the requests to the provider, which outlive those of the command
-	cutOff context.CancelFunc
+	cutOff context.CancelCauseFunc
 }
 
 // New returns a proxy whose requests are cut off when ctx ends.
@@ -109,7 +113,7 @@ func New(ctx context.Context, cfg Config, deps Deps) *Proxy {
 	if !cfg.Room.Divided {
 		p.part = budget.Whole
 	}
-	p.life, p.cutOff = context.WithCancel(ctx)
+	p.life, p.cutOff = context.WithCancelCause(ctx)
 
 	return p
 }
@@ -117,7 +121,7 @@ func New(ctx context.Context, cfg Config, deps Deps) *Proxy {
 // Close seals the proxy, and waits for the answers that are under way. It cuts them off after grace. Then Count is final.
 func (p *Proxy) Close(grace time.Duration) {
 	p.Seal()
-	defer time.AfterFunc(grace, p.cutOff).Stop()
+	defer time.AfterFunc(grace, func() { p.cutOff(fmt.Errorf("the agent had ended %s earlier", grace)) }).Stop()
 	p.awaitSettled()
 }
 
@@ -171,11 +175,12 @@ type reply struct {
 func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	to, found := routes[r.URL.EscapedPath()]
 	q := &request{route: to, began: time.Now()}
-	if !found || p.address(to.api) == "" || r.Method != http.MethodPost {
-		err := refusedError{fmt.Errorf("only POSTs that generate, compact or count tokens in the protocol %s pass; for anything else, such as embeddings, the agent needs an address and a key of its own", p.cfg.API), http.StatusForbidden}
-		if found && r.Method == http.MethodPost {
-			p.recordFailure(q, charge{}, err)
-		}
+	if !found || r.Method != http.MethodPost {
+		return nil, refusedError{fmt.Errorf("only POSTs that generate, compact or count tokens in the protocol %s pass; for anything else, such as embeddings, the agent needs an address and a key of its own", p.cfg.API), http.StatusForbidden}
+	}
+	if p.address(to.api) == "" {
+		err := refusedError{fmt.Errorf("the provider has the protocol %s, and this request %s; change the agent's client, or the role's model_provider", p.cfg.API, to.api), http.StatusForbidden}
+		p.recordFailure(q, charge{}, err)
 
 		return nil, err
 	}

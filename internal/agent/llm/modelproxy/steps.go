@@ -62,17 +62,21 @@ func (p *Proxy) recordFailure(q *request, c charge, err error) {
 		return
 	}
 
-	step := p.answerStep(q, c)
-	step.Error = err.Error()
+	why := err.Error()
 	if refused, is := errors.AsType[refusedError](err); is {
-		step.Error = fmt.Sprintf("tenure refused the request with status %d: %s", refused.status, quoted.ReplaceAllString(step.Error, "a value"))
+		why = fmt.Sprintf("tenure refused the request with status %d: %s", refused.status, quoted.ReplaceAllString(why, "a value"))
 	}
 
-	p.steps.answer(step)
+	p.steps.answer(p.answerStep(q, c, why))
 }
 
-func (p *Proxy) answerStep(q *request, c charge) Step {
-	step := events.TurnStep{Kind: events.StepAnswer, At: q.began, Took: events.MillisOf(time.Since(q.began)), Model: q.model, Usage: p.usageOf(c)}
+// answerStep returns the step of a request. failure is "" if it has had its answer.
+func (p *Proxy) answerStep(q *request, c charge, failure string) Step {
+	step := events.TurnStep{Kind: events.StepAnswer, At: q.began, Took: events.MillisOf(time.Since(q.began)), Model: q.model, Usage: p.usageOf(c), Error: failure}
+	if c.estimated && failure != "" {
+		step.Error += "; its tokens are an estimate"
+	}
+
 	return Step{TurnStep: step}
 }
 
@@ -153,8 +157,7 @@ func (t *transcript) end(r reading) {
 		body, complete = t.stream.Body()
 	}
 
-	step := t.proxy.answerStep(t.request, t.request.answered(t.status, r))
-	step.Error = t.whyFailed(body, complete, r.broken)
+	step := t.proxy.answerStep(t.request, t.request.answered(t.status, r), t.whyFailed(body, complete, r.broken))
 
 	var s said
 	if t.request.suffix == "" && json.Valid(body) { // a compaction repeats old messages

@@ -217,10 +217,10 @@ func TestFailuresAreAnswers(t *testing.T) {
 		"no credit":    {messages, "{}", 400, `{"error":{"message":"Your credit balance is too low"}}`, "the provider answered with status 400: Your credit balance is too low"},
 		"a page":       {chat, "{}", 503, `<html>`, "the provider answered with status 503: an error without a message"},
 		"unreachable":  {chat, "{}", 0, "", "the provider does not answer: no answer for " + key},
-		"in a stream":  {messages, "{}", 200, stream(messageEvents[0], `{"type":"error","error":{"message":"Overloaded"}}`), "the provider reported: Overloaded"},
+		"in a stream":  {messages, "{}", 200, stream(messageEvents[0], `{"type":"error","error":{"message":"Overloaded"}}`), "the provider reported: Overloaded; its tokens are an estimate"},
 		"response":     {responses, "{}", 200, stream(`{"type":"response.failed","response":{"error":{"message":"Later"}}}`), "the provider reported: Later"},
-		"half a call":  {messages, "{}", 200, stream(messageEvents[:6]...), "the answer is incomplete, or cannot be read"},
-		"a whole call": {messages, "{}", 200, stream(messageEvents[:7]...), `the answer is incomplete, or cannot be read <a sh {"c":"ls"}>`},
+		"half a call":  {messages, "{}", 200, stream(messageEvents[:6]...), "the answer is incomplete, or cannot be read; its tokens are an estimate"},
+		"a whole call": {messages, "{}", 200, stream(messageEvents[:7]...), `the answer is incomplete, or cannot be read; its tokens are an estimate <a sh {"c":"ls"}>`},
 		"refused": {
 			chat, `{"prompt":"https://user:a-long-password-of-which-half-would-show@host"}`, 200, "",
 			"tenure refused the request with status 400: prompt: a value does not pass; send the content itself, as text, an image or a document",

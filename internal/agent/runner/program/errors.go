@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
@@ -17,11 +18,19 @@ type Trace struct {
 	shared   bool // it runs other turns too, and goes on
 	remote   bool // it is a service
 	isolated bool
+	model    *modelproxy.Config // nil unless it asks its model through the node
 }
 
-// advice says what to do if the program seems to have failed for its isolation. said is what it wrote beside stderr.
+// advice says what to do if the program seems to have failed for its model's protocol, or for its isolation. said is what it
+// wrote beside stderr.
 func (t Trace) advice(said ...string) string {
-	if advice := subprocess.Advice(append(said, t.Stderr...)...); t.isolated && advice != "" {
+	said = append(said, t.Stderr...)
+	if t.model != nil {
+		if advice := t.model.Advice(said); advice != "" {
+			return "; " + advice
+		}
+	}
+	if advice := subprocess.Advice(said...); t.isolated && advice != "" {
 		return "; " + advice
 	}
 	return ""

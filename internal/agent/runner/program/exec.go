@@ -251,7 +251,7 @@ func (e Exec) conclude(ctx context.Context, t *talk, v verdict) (_ runner.Reply,
 
 // trace returns what is known of a program that has ended.
 func (e Exec) trace(c *subprocess.Child) Trace {
-	return Trace{Program: e.String(), Stderr: c.LastWords(), isolated: e.isolated}
+	return Trace{Program: e.String(), Stderr: c.LastWords(), isolated: e.isolated, model: e.env.Model}
 }
 
 func (e Exec) limit() time.Duration {

@@ -185,7 +185,7 @@ func (k KeptExec) converse(ctx context.Context, p *keptProgram, req runner.Reque
 		p.keep(k.KeepAlive)
 		return runner.Reply{JSON: v.reply, Did: v.did}, nil
 	}
-	reply, err = k.conclude(ctx, &t, v)
+	reply, err = p.exec.conclude(ctx, &t, v)
 	if err == nil || ctx.Err() != nil || errors.Is(err, subprocess.ErrAlive) {
 		return reply, err
 	}

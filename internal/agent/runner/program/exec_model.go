@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
@@ -21,9 +20,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/mail/journal"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
-
-// answerGrace is how long the model's answers are still read after the program's turn, so that they are counted exactly.
-const answerGrace = 2 * time.Second
 
 // A Model lets a program ask a model through the node, which keeps the key and counts the tokens. Env.Model says which.
 type Model struct {
@@ -66,12 +62,13 @@ func (e Exec) serveModel(ctx context.Context, req runner.Request, calls *program
 	stop := e.model.Serve(proxy)
 
 	return func(reply *runner.Reply, err *error) {
+		m.journal.StopReading()
 		stop()
 		if m.refused.Load() && !calls.Suspended() {
 			*reply = runner.Reply{}
 			*err = cmp.Or(*err, calls.blame(nil)) // an error is blamed already
 		}
-		proxy.Close(answerGrace)
+		proxy.Close(modelproxy.AnswerGrace)
 	}
 }
 

@@ -38,6 +38,7 @@ type modelUser struct {
 	during func()
 	fence  error
 	paid   int
+	thinks func() // if not nil, the model calls it before it answers
 }
 
 func (u *modelUser) runner() *program.KeptExec {
@@ -56,6 +57,9 @@ func (u *modelUser) runner() *program.KeptExec {
 	}
 	k.Model = program.Model{Gateway: g, Transport: runnertest.Endpoint(func(r *http.Request) (*http.Response, error) {
 		u.paid++
+		if u.thinks != nil {
+			u.thinks()
+		}
 		asked, _ := io.ReadAll(r.Body)
 		return runnertest.Response(200, fmt.Sprintf(`{"choices":[{"message":{"content":"yes","reasoning_content":%q}}]}`, asked)), nil
 	})}
@@ -73,20 +77,25 @@ func (u *modelUser) Call(_ context.Context, _, _ string, args json.RawMessage) (
 
 func (u *modelUser) FenceOfTenure() error { return u.fence }
 
-func (u *modelUser) ask(token, text string, want int) {
-	u.t.Helper()
-	r, _ := http.NewRequestWithContext(u.t.Context(), http.MethodPost, u.URL+"/chat/completions", strings.NewReader(`{"stop":"`+text+`"}`))
+func (u *modelUser) post(path, token, text string) (status int, body []byte) {
+	r, _ := http.NewRequestWithContext(u.t.Context(), http.MethodPost, u.URL+path, strings.NewReader(`{"stop":"`+text+`"}`))
 	r.Header.Set("Authorization", "Bearer "+token)
 	r.Close = true
 	got, err := new(http.Transport).RoundTrip(r)
 	if err != nil {
-		u.t.Fatal(err)
+		return 0, []byte(err.Error())
 	}
 	defer got.Body.Close()
 
-	body, _ := io.ReadAll(got.Body)
-	if got.StatusCode != want {
-		u.t.Errorf("%s: got %d %s, want %d", text, got.StatusCode, body, want)
+	body, _ = io.ReadAll(got.Body)
+
+	return got.StatusCode, body
+}
+
+func (u *modelUser) ask(token, text string, want int) {
+	u.t.Helper()
+	if status, body := u.post("/chat/completions", token, text); status != want {
+		u.t.Errorf("%s: got %d %s, want %d", text, status, body, want)
 	}
 }
 
@@ -144,5 +153,49 @@ func TestAnAnswerWithASecretIsNotKept(t *testing.T) {
 	usable := journal.Fold([]steps.Attempt{{Steps: kept}}, "")
 	if kept[0].Body != nil || usable[kept[1].Digest].Body == nil || len(usable) != 1 {
 		t.Errorf("the record has %+v", kept)
+	}
+}
+
+func TestAnAnswerThatComesAfterTheProgramHasDiedIsKept(t *testing.T) {
+	var kept []events.TurnStep
+	recorder := steps.Collect(func(s events.TurnStep) { kept = append(kept, s) })
+	req := runnertest.Request()
+	req.Journal = journal.New(nil, recorder)
+
+	u := &modelUser{t: t}
+	asked := make(chan struct{})
+	u.thinks = func() { // until the turn's token has ended
+		close(asked)
+		for status := http.StatusForbidden; status == http.StatusForbidden; {
+			status, _ = u.post("/embeddings", u.Token, "")
+		}
+	}
+	var asking sync.WaitGroup
+	u.during = func() {
+		asking.Go(func() { u.ask(u.Token, "slow", 200) })
+		<-asked
+	}
+	k := u.runner()
+	k.Program[2] = strings.Replace(tellsItsModel, `echo '{"type":"done"}'`, "kill -9 $$", 1)
+
+	_, err := k.Run(steps.With(t.Context(), recorder), req, u)
+	asking.Wait()
+	if err == nil || len(kept) != 1 || kept[0].Body == nil || req.Journal.Suspects() != "" {
+		t.Errorf("%v: the record has %+v, and the next attempt will lack %q", err, kept, req.Journal.Suspects())
+	}
+}
+
+func TestAClientOfTheOtherProtocolIsToldSo(t *testing.T) {
+	u := &modelUser{t: t}
+	u.during = func() {
+		if status, body := u.post("/messages", u.Token, ""); status != 403 || !strings.Contains(string(body), "openai-chat, and this request anthropic") {
+			t.Errorf("got %d %s", status, body)
+		}
+	}
+	k := u.runner()
+	k.Program[2] = strings.Replace(tellsItsModel, `echo '{"type":"done"}'`, "echo Set ANTHROPIC_API_KEY >&2; exit 1", 1)
+
+	if _, err := k.Run(t.Context(), runnertest.Request(), u); !strings.Contains(fmt.Sprint(err), "has the protocol openai-chat") {
+		t.Errorf("got %v", err)
 	}
 }
