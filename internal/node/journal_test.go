@@ -161,7 +161,7 @@ func (d *journalDesk) write(id, sender, text string) {
 	m := events.Mail{
 		Handle: "support", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Time: time.Now(), Conversation: cmp.Or(sender, "ann"),
 		Sender: "email:" + cmp.Or(sender, "abe") + "@c.example", Data: fmt.Appendf(nil, `{"text":%q}`, text),
-		SenderName: route, Actor: route, Subject: route,
+		SenderName: route, Actor: route, Subject: route, Attachments: []events.Attachment{{Name: route, Type: "text/plain", Bytes: -1, LeftOut: "too large"}},
 	}
 	if _, err := d.Op.Send(d.t.Context(), m); err != nil {
 		d.t.Fatal(err)

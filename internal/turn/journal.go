@@ -36,7 +36,7 @@ func lacksMail(e steps.Attempt) bool {
 }
 
 // keepFirstCopy makes the mail what it was in its first attempt. A sender who repeats it stores a copy, which can run in its
-// place. That has a later time, and may have come with another token or by another route.
+// place. That has a later time, and may have come with another token, by another route or with renamed files.
 func (t *Turn) keepFirstCopy(earlier []steps.Attempt) {
 	if len(earlier) == 0 {
 		return
@@ -44,10 +44,17 @@ func (t *Turn) keepFirstCopy(earlier []steps.Attempt) {
 
 	var had runner.TriggerEvent
 	s, _ := earlier[0].Step(events.StepMail)
-	if json.Unmarshal(s.Input, &had) == nil {
-		e := &t.Events[0]
-		e.Time, e.Actor, e.SenderName = had.Time, had.Actor, had.SenderName
-		e.Type, e.Source, e.Subject = had.Type, had.Source, had.Subject
+	e := &t.Events[0]
+	if json.Unmarshal(s.Input, &had) != nil || len(had.Attachments) != len(e.Attachments) {
+		return
+	}
+
+	e.Time, e.Actor, e.SenderName = had.Time, had.Actor, had.SenderName
+	e.Source, e.Subject = had.Source, had.Subject
+	e.Attachments = slices.Clone(e.Attachments)
+	for i, file := range had.Attachments {
+		copied := &e.Attachments[i]
+		copied.Name, copied.Type, copied.Charset = file.Name, file.Type, file.Charset
 	}
 }
 

@@ -38,8 +38,8 @@ func TestWhichMailRepeatsARecordedOne(t *testing.T) {
 }
 
 func TestTheSourceStandsForAMissingSender(t *testing.T) {
-	for source, want := range map[string]bool{"shop": true, "": true, "till": false} {
-		if got := (runner.TriggerEvent{ID: "m", Source: source}).Repeats([]byte(`{"id":"m","data":null,"source":"shop"}`)); got != want {
+	for source, want := range map[string]bool{"/shop": true, "": true, "/till": false} {
+		if got := (runner.TriggerEvent{ID: "m", Source: source}).Repeats([]byte(`{"id":"m","data":null,"source":"/shop"}`)); got != want {
 			t.Errorf("from %q: got %t", source, got)
 		}
 	}

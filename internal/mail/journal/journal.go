@@ -92,6 +92,7 @@ func (j *Journal) Replay(question string) (_ events.TurnStep, found bool) {
 
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.unread = false
 	s, found := j.unused[j.next(question)]
 	if found {
 		j.use(question, s)
@@ -160,7 +161,8 @@ func (j *Journal) Trust() {
 	j.suspects, j.answer = "", ""
 }
 
-// StopReading says that the program has ended. It cannot have failed on an answer that comes later, so the next attempt gets that.
+// StopReading says that the program has ended. An answer that is recorded later is no suspect, so the next attempt gets it. That
+// lasts until the next Replay, since a new program may take over the attempt.
 func (j *Journal) StopReading() {
 	if j == nil {
 		return

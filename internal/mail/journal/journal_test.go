@@ -63,3 +63,17 @@ func TestPackedAnswersComeBack(t *testing.T) {
 		t.Error("an answer beyond the limit was unpacked")
 	}
 }
+
+func TestOnlyAnAnswerThatAProgramHasReadIsASuspect(t *testing.T) {
+	j := journal.New(nil, steps.Collect(func(events.TurnStep) {}))
+	j.Replay("late")
+	j.StopReading()
+	j.Record("late", events.TurnStep{Kind: events.StepAnswer})
+	late := j.Suspects()
+
+	j.Replay("of a new program")
+	j.Record("of a new program", events.TurnStep{Kind: events.StepAnswer})
+	if late != "" || j.Suspects() == "" {
+		t.Errorf("the suspects were %q, and then %q", late, j.Suspects())
+	}
+}

@@ -119,15 +119,18 @@ func (c Config) Env(url, key string) []string {
 	return []string{"OPENAI_BASE_URL=" + url + "/v1", "OPENAI_API_KEY=" + key}
 }
 
-// Advice returns what to do about a program that has failed with this output, or "" unless it asks for the other protocol's key.
-func (c Config) Advice(output []string) string {
+// Advice returns what to do about a program that has failed with this output, or "" unless it asks for the other protocol's key,
+// and env lacks that.
+func (c Config) Advice(env, output []string) string {
 	lacks := "ANTHROPIC_API_KEY"
 	if c.API == company.APIAnthropic {
 		lacks = "OPENAI_API_KEY"
 	}
-	if !strings.Contains(strings.Join(output, "\n"), lacks) {
+	set := slices.ContainsFunc(env, func(entry string) bool { return strings.HasPrefix(entry, lacks+"=") })
+	if set || !strings.Contains(strings.Join(output, "\n"), lacks) {
 		return ""
 	}
 
-	return "the role's model_provider has the protocol " + c.API + ", so the node sets no " + lacks + ": change the program's client, or the provider"
+	return "the role's model_provider has the protocol " + c.API + ", so the node sets no " + lacks + ": change the program's client, or the provider; " +
+		"a second provider needs a key of its own, in the role's env or secrets"
 }

@@ -216,3 +216,19 @@ func BenchmarkReplay(b *testing.B) {
 		})
 	}
 }
+
+func TestOnlyAMissingKeyOfTheOtherProtocolGetsAdvice(t *testing.T) {
+	for _, c := range []struct {
+		api, env, output string
+		advised          bool
+	}{
+		{"anthropic", "A=1", "Set the `OPENAI_API_KEY` environment variable", true},
+		{"openai-responses", "A=1", "KeyError: 'ANTHROPIC_API_KEY'", true},
+		{"anthropic", "OPENAI_API_KEY=own", "OPENAI_API_KEY is wrong", false},
+		{"openai-chat", "A=1", "KeyError: 'SHOP_API_KEY'", false},
+	} {
+		if advice := (modelproxy.Config{API: c.api}).Advice([]string{c.env}, []string{c.output}); (advice != "") != c.advised {
+			t.Errorf("%+v: got %q", c, advice)
+		}
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
@@ -18,15 +17,16 @@ type Trace struct {
 	shared   bool // it runs other turns too, and goes on
 	remote   bool // it is a service
 	isolated bool
-	model    *modelproxy.Config // nil unless it asks its model through the node
+	// modelAdvice is nil unless it asks its model through the node. It is a function, so that no error holds a secret.
+	modelAdvice func(output []string) string
 }
 
 // advice says what to do if the program seems to have failed for its model's protocol, or for its isolation. said is what it
 // wrote beside stderr.
 func (t Trace) advice(said ...string) string {
 	said = append(said, t.Stderr...)
-	if t.model != nil {
-		if advice := t.model.Advice(said); advice != "" {
+	if t.modelAdvice != nil {
+		if advice := t.modelAdvice(said); advice != "" {
 			return "; " + advice
 		}
 	}

@@ -251,7 +251,12 @@ func (e Exec) conclude(ctx context.Context, t *talk, v verdict) (_ runner.Reply,
 
 // trace returns what is known of a program that has ended.
 func (e Exec) trace(c *subprocess.Child) Trace {
-	return Trace{Program: e.String(), Stderr: c.LastWords(), isolated: e.isolated, model: e.env.Model}
+	t := Trace{Program: e.String(), Stderr: c.LastWords(), isolated: e.isolated}
+	if m := e.env.Model; m != nil {
+		t.modelAdvice = func(output []string) string { return m.Advice(e.env.Vars, output) }
+	}
+
+	return t
 }
 
 func (e Exec) limit() time.Duration {
@@ -287,6 +292,8 @@ type talk struct {
 // run talks until there is a verdict. It does one call after another: the
 // program may ask for several at once and reads the results in order.
 func (t *talk) run(ctx context.Context, first []byte) verdict {
+	defer t.calls.journal.StopReading()
+
 	if !t.running {
 		if err := t.child.AwaitStart(ctx); err != nil && ctx.Err() == nil {
 			return verdict{farewell: farewellTerminate, err: func(tr Trace) error {

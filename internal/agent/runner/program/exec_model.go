@@ -62,7 +62,6 @@ func (e Exec) serveModel(ctx context.Context, req runner.Request, calls *program
 	stop := e.model.Serve(proxy)
 
 	return func(reply *runner.Reply, err *error) {
-		m.journal.StopReading()
 		stop()
 		if m.refused.Load() && !calls.Suspended() {
 			*reply = runner.Reply{}
