@@ -87,7 +87,10 @@ func nextAttempt(e client.LastError, now time.Time) string {
 		return "now running"
 	case e.Next == nil:
 		return ""
+	case !e.Next.After(now): // a cap or a pause may still hold it
+		return "due again"
 	}
+
 	return "again " + soon(*e.Next, now)
 }
 
