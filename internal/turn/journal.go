@@ -37,6 +37,7 @@ func lacksMail(e steps.Attempt) bool {
 
 // keepFirstCopy makes the mail what it was in its first attempt. A sender who repeats it stores a copy, which can run in its
 // place. That has a later time, and may have come with another token, by another route or with renamed files.
+// It keeps its own type, which says whether it is a stranger's.
 func (t *Turn) keepFirstCopy(earlier []steps.Attempt) {
 	if len(earlier) == 0 {
 		return

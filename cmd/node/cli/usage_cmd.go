@@ -70,7 +70,7 @@ func (c *cli) usageCommand() *cobra.Command {
 by the company's time zone. Usage is kept for 100 days. The caps are those in force now.
 
 Dollars are an estimate. UNPRICED tokens have no known cost, and UNREPORTED attempts have no
-final figures, or are still running. With either, the true cost may be higher, which a +
+final figures, or are still running. With either, the true cost may differ, which a +
 after the dollars shows.
 
 REFLECTION is the part of the tokens and dollars that seats spent on learning from their turns.`,
@@ -156,7 +156,7 @@ func (c *cli) writeUsage(cmd *cobra.Command, got usageAnswer) error {
 	return nil
 }
 
-// dollarsCell shows an estimate of cost. incomplete says that the true cost may be higher.
+// dollarsCell shows an estimate of cost. incomplete says that the true cost may differ.
 func dollarsCell(usd float64, incomplete bool) string {
 	dollars := fmt.Sprintf("%.2f", usd)
 	if usd > 0 && usd < 0.1 {
