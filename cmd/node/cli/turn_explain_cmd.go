@@ -291,6 +291,7 @@ func explainedCost(c explain.ExplainedCost) string {
 	case c.Complete:
 		return p.String()
 	}
+
 	return p.String() + "; some usage is missing or estimated"
 }
 
