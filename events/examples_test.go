@@ -138,6 +138,7 @@ func makeExamples() map[string]example {
 	addNotices(all)
 	addErasure(all)
 	addBlocks(all)
+	addCancellations(all)
 	addRemovals(all)
 	addEndings(all)
 	addPulses(all)

@@ -16,6 +16,9 @@ const (
 	JobSandbox  JobKind = "sandbox"
 	JobQuestion JobKind = "question" // to a person
 	JobApproval JobKind = "approval"
+	// JobTimer waits for a time, and JobQuestions for the answers of other seats. Both are from feature level 7.
+	JobTimer     JobKind = "timer"
+	JobQuestions JobKind = "questions"
 	// JobConversation gives a conversation to a person. It may begin without a turn.
 	JobConversation JobKind = "conversation"
 	// JobContinuation only keeps the context of a turn that asked another seat, until the answer has
@@ -29,7 +32,7 @@ type JobState string
 // The states of a job.
 const (
 	JobRunning  JobState = "running"  // its sandbox command was launched, or is queued
-	JobWaiting  JobState = "waiting"  // for a person
+	JobWaiting  JobState = "waiting"  // for a person, a time or other seats
 	JobReady    JobState = "ready"    // a resume or a launch is due
 	JobResuming JobState = "resuming" // claimed by one control message
 	JobStuck    JobState = "stuck"    // its resumes keep failing
@@ -97,6 +100,13 @@ type JobRecorded struct {
 
 	Exchanges   []JobExchange `json:"exchanges,omitempty"`
 	AnswerAfter uint64        `json:"answer_after,omitempty"` // MAIL's position at the open question
+
+	// Due is when a timer fires, or when questions stop waiting for their answers; zero for never. From feature level 7, like
+	// Asks and Overdue.
+	Due  time.Time `json:"due,omitzero"`
+	Asks []JobAsk  `json:"asks,omitempty"` // of JobQuestions, in the order in which the agent gave them
+	// Overdue says that Due has passed. The answers that are in the inbox by then still count.
+	Overdue bool `json:"overdue,omitempty"`
 
 	// A sandbox job.
 	Spec     *SandboxSpec `json:"spec,omitempty"`
@@ -213,6 +223,19 @@ type JobExchange struct {
 	Start string `json:"start,omitempty"` // the launch's Push.Start, if the job is a proposal that had no branch yet
 }
 
+// JobAsk is a question to a seat, and its answer once there is one.
+type JobAsk struct {
+	To       string  `json:"to"`
+	Question JobData `json:"question"`
+	Sent     bool    `json:"sent,omitempty"`
+	Reply    JobData `json:"reply,omitzero"`   // JSON
+	Cut      bool    `json:"cut,omitempty"`    // Reply is a string with the beginning of a longer one
+	Failed   string  `json:"failed,omitempty"` // why there is no reply
+}
+
+// Settled reports whether nothing more is to come of the question.
+func (a JobAsk) Settled() bool { return !a.Reply.IsZero() || a.Failed != "" }
+
 // JobLaunch is one launch of a job's command.
 type JobLaunch struct {
 	ID     string `json:"id,omitempty"`   // of the sandbox
@@ -245,7 +268,7 @@ func (e JobRecorded) validate() error {
 	if !isRowKey(e.Key) {
 		errs = append(errs, fmt.Errorf("%q is not the key of a job", e.Key))
 	}
-	if !slices.Contains([]JobKind{JobSandbox, JobQuestion, JobApproval, JobConversation, JobContinuation}, e.Kind) {
+	if !slices.Contains([]JobKind{JobSandbox, JobQuestion, JobApproval, JobTimer, JobQuestions, JobConversation, JobContinuation}, e.Kind) {
 		errs = append(errs, fmt.Errorf("kind cannot be %q", e.Kind))
 	}
 	if !slices.Contains([]JobState{JobRunning, JobWaiting, JobReady, JobResuming, JobStuck, JobEnded}, e.State) {

@@ -7,8 +7,7 @@ import (
 	"slices"
 )
 
-// OpenQuestion is a question from one seat to another that has no answer yet. No node stores
-// it: the mail between the seats carries it.
+// OpenQuestion is a question from one seat to another that has no answer yet. The mail between the seats carries it.
 type OpenQuestion struct {
 	ID           string `json:"id"`   // of the mail that asked it
 	From         string `json:"from"` // the seat that waits for the answer
@@ -18,6 +17,8 @@ type OpenQuestion struct {
 	Owed []OpenQuestion `json:"owed,omitempty"`
 	// Audience is that of the turn that asked. The answer carries it back.
 	Audience Baggage `json:"audience,omitzero"`
+	// Job is the id of the job of From that collects the answer, from feature level 7. Without one, the answer gets a turn.
+	Job string `json:"job,omitempty"`
 }
 
 // Questions are what mail says of the questions that led to it.
@@ -26,6 +27,8 @@ type Questions struct {
 	Owed  []OpenQuestion `json:"owed,omitempty"`  // to be answered by the seat that sent a request, or that gets an answer
 	// Audience is set on a request, and becomes that of its OpenQuestion.
 	Audience Baggage `json:"audience,omitzero"`
+	// Job is set on the request of a job, and on the answer to it; see OpenQuestion.
+	Job string `json:"job,omitempty"`
 }
 
 // maxQuestions bounds what mail says of questions, in bytes: with the other headers it must fit a
@@ -34,7 +37,7 @@ const maxQuestions = 16 << 10
 
 // header is q as a header of mail, "" for no questions.
 func (q Questions) header() string {
-	if q.Asked == 0 && len(q.Owed) == 0 {
+	if q.Asked == 0 && len(q.Owed) == 0 && q.Job == "" {
 		return ""
 	}
 	text, _ := json.Marshal(q) // strings and numbers always encode
@@ -58,7 +61,7 @@ func (m Mail) Answers() Questions {
 	}
 
 	return Questions{Asked: q.Asked, Owed: []OpenQuestion{
-		{ID: m.ID, From: m.Source, Conversation: m.Conversation, Text: Shorten(says.Question, 200), Owed: q.Owed, Audience: audience},
+		{ID: m.ID, From: m.Source, Conversation: m.Conversation, Text: Shorten(says.Question, 200), Owed: q.Owed, Audience: audience, Job: q.Job},
 	}}
 }
 
@@ -78,10 +81,13 @@ func (q Questions) And(other Questions) Questions {
 // through, however often it is sent (K6). asked is how many questions led to it.
 func (q OpenQuestion) Answer(seat string, asked int, reply json.RawMessage, failed string) Mail {
 	return Mail{
-		Handle: q.From, Mailbox: Inbox, ID: DigestAll("answer", seat, q.ID), Type: A2AMessage, Conversation: q.Conversation, Source: seat,
-		Data: q.answer(reply, failed), Questions: Questions{Asked: asked, Owed: q.Owed}, Baggage: q.Audience,
+		Handle: q.From, Mailbox: Inbox, ID: AnswerID(seat, q.ID), Type: A2AMessage, Conversation: q.Conversation, Source: seat,
+		Data: q.answer(reply, failed), Questions: Questions{Asked: asked, Owed: q.Owed, Job: q.Job}, Baggage: q.Audience,
 	}
 }
+
+// AnswerID returns the id of the mail in which a seat answers a question.
+func AnswerID(seat, questionID string) string { return DigestAll("answer", seat, questionID) }
 
 // answer is what the seat that asked reads.
 func (q OpenQuestion) answer(reply json.RawMessage, failed string) json.RawMessage {

@@ -60,6 +60,7 @@ var table = []row{
 	{"erasure-completed", 1, StreamFleet, atErasure, ErasureCompleted{}},
 	{"sender-blocked", 1, StreamFleet, atBlock, SenderBlocked{}},
 	{"sender-unblocked", 1, StreamFleet, atBlock, SenderUnblocked{}},
+	{"chain-cancelled", 1, StreamFleet, atCancel, ChainCancelled{}},
 	{"node-removed", 1, StreamFleet, atRemoval, NodeRemoved{}},
 	{"node-ended", 1, StreamFleet, atEnding, NodeEnded{}},
 

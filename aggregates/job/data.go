@@ -21,6 +21,12 @@ func Values(j *Record) []*events.JobData {
 	for i := range j.Exchanges {
 		all = append(all, &j.Exchanges[i].Question, &j.Exchanges[i].Answer)
 	}
+
+	j.Asks = slices.Clone(j.Asks)
+	for i := range j.Asks {
+		all = append(all, &j.Asks[i].Question, &j.Asks[i].Reply)
+	}
+
 	return all
 }
 

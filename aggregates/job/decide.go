@@ -113,12 +113,16 @@ func answer(j Record, d Decision, now time.Time) (Record, bool, error) {
 	switch {
 	case TraitsOf(j.Kind).Judged:
 		return j, false, wrongState(j, "it takes approve or deny, not an answer")
+	case j.Kind == events.JobQuestions:
+		return j, false, wrongState(j, "only the seats that it has asked can answer it")
 	case strings.TrimSpace(d.Text) == "":
 		return j, false, errcode.New(errcode.BadArguments, "the answer is empty")
 	case len(d.Text) > MaxText:
 		return j, false, errcode.New(errcode.BadArguments, "the answer has %d bytes, and the limit is %d", len(d.Text), MaxText)
 	case strings.ContainsRune(d.Text, 0): // it becomes an environment variable
 		return j, false, errcode.New(errcode.BadArguments, "the answer contains a NUL character")
+	case j.Kind == events.JobTimer && j.State == events.JobWaiting:
+		return interrupt(j, d, now), true, nil
 	}
 	i := len(j.Exchanges) - 1
 	for i >= 0 && d.Launch != 0 && j.Exchanges[i].Launch > d.Launch {

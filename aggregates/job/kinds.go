@@ -13,6 +13,8 @@ type Traits struct {
 	Launches bool // it runs a command, and holds its conversation meanwhile
 	Judged   bool // a person approves or denies it, and cannot answer it
 	Asks     bool // it begins with a question, whose answer is its result
+	// Unattended: it waits for a time or for seats. No person is told of it, and decide_within does not end it.
+	Unattended bool
 
 	// Begin returns a new job in its first state. It is nil if no turn can wait for the kind.
 	Begin func(Record, Request) Record
@@ -47,11 +49,20 @@ func TraitsOf(kind events.JobKind) Traits {
 		return Traits{Judged: true, Begin: beginApproval, Result: approvalResult}
 	case events.JobConversation:
 		return Traits{Begin: beginConversation, Result: conversationResult}
+	case events.JobTimer:
+		return Traits{Unattended: true, Begin: beginTimer, Result: timerResult}
+	case events.JobQuestions:
+		return Traits{Unattended: true, Begin: beginQuestions, Result: questionsResult}
 	case events.JobContinuation:
 		return Traits{Hidden: true}
 	}
 
 	return Traits{}
+}
+
+// WaitsForPerson reports whether a job of that kind, in that state, goes on only when a person acts.
+func WaitsForPerson(kind events.JobKind, state events.JobState) bool {
+	return state == events.JobWaiting && !TraitsOf(kind).Unattended
 }
 
 func beginSandbox(j Record, r Request) Record {

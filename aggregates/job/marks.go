@@ -59,7 +59,7 @@ func (s *Summary) Made() bool { return s.Spent }
 
 // Waits reports whether the job's call is yet to be decided or made.
 func (s *Summary) Waits() bool {
-	return s.State == events.JobWaiting || s.Approved && !s.Spent && s.State != events.JobEnded
+	return WaitsForPerson(s.Kind, s.State) || (s.Approved && !s.Spent && s.State != events.JobEnded)
 }
 
 // Approvals finds the approvals that a person who decides another should know of.

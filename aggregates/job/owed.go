@@ -20,6 +20,8 @@ const (
 	Post     EffectKind = "post"     // deliver the message ID to the reply address
 	Stop     EffectKind = "stop"     // stop Sandbox
 	Publish  EffectKind = "publish"  // push the work of Sandbox, and open its pull request
+	AskSeats EffectKind = "ask"      // send the questions that are not Sent
+	GiveUp   EffectKind = "give_up"  // send the OverdueMail
 
 	// These are about the message N of a taking.
 	Transcribe EffectKind = "transcribe" // add it to the seat's history, and complete it in the ledger
@@ -79,7 +81,7 @@ func Owed(j Record) (owed []Effect) {
 	for _, s := range j.Stop {
 		owed = append(owed, Effect{Kind: Stop, Sandbox: s})
 	}
-	return append(owed, owedMessages(j)...)
+	return slices.Concat(owed, owedQuestions(j), owedMessages(j))
 }
 
 // Due lists the owed effects that may run at once. A person's replies leave in order, and so do the messages that go to
@@ -102,7 +104,8 @@ func Due(j Record) (due []Effect) {
 	return due
 }
 
-// Performed records that e has happened. A Wake stays owed until its mail claims the job, and a Publish until Published or Redo.
+// Performed records that e has happened. A Wake stays owed until its mail claims the job, a Publish until Published or Redo,
+// an AskSeats until Sent, and a GiveUp until its mail is Collected.
 func Performed(j Record, e Effect) (_ Record, changed bool) {
 	if !slices.Contains(Owed(j), e) {
 		return j, false
@@ -126,7 +129,7 @@ func Performed(j Record, e Effect) (_ Record, changed bool) {
 		j.Stop = slices.DeleteFunc(slices.Clone(j.Stop), func(s events.JobLaunch) bool { return s == e.Sandbox })
 	case Transcribe, Resend, PostReply:
 		j = performedMessage(j, e)
-	case Wake, Publish:
+	case Wake, Publish, AskSeats, GiveUp:
 		return j, false
 	}
 	return j, true

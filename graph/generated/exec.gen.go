@@ -543,6 +543,7 @@ type ComplexityRoot struct {
 	ExplainedJob struct {
 		By        func(childComplexity int) int
 		DecidedAt func(childComplexity int) int
+		Due       func(childComplexity int) int
 		ID        func(childComplexity int) int
 		Kind      func(childComplexity int) int
 		Outcome   func(childComplexity int) int
@@ -569,6 +570,8 @@ type ComplexityRoot struct {
 		Handle   func(childComplexity int) int
 		Job      func(childComplexity int) int
 		Outcome  func(childComplexity int) int
+		Parent   func(childComplexity int) int
+		USD      func(childComplexity int) int
 		Why      func(childComplexity int) int
 	}
 
@@ -669,6 +672,7 @@ type ComplexityRoot struct {
 		Conversation           func(childComplexity int) int
 		Created                func(childComplexity int) int
 		DecidedAt              func(childComplexity int) int
+		Due                    func(childComplexity int) int
 		End                    func(childComplexity int) int
 		Ended                  func(childComplexity int) int
 		Epoch                  func(childComplexity int) int
@@ -690,6 +694,7 @@ type ComplexityRoot struct {
 		PullRequestURL         func(childComplexity int) int
 		Push                   func(childComplexity int) int
 		Question               func(childComplexity int) int
+		Questions              func(childComplexity int) int
 		Queued                 func(childComplexity int) int
 		Ran                    func(childComplexity int) int
 		Reply                  func(childComplexity int) int
@@ -762,6 +767,13 @@ type ComplexityRoot struct {
 		Publishing  func(childComplexity int) int
 		Pushed      func(childComplexity int) int
 		StartCommit func(childComplexity int) int
+	}
+
+	JobQuestion struct {
+		Failed    func(childComplexity int) int
+		Question  func(childComplexity int) int
+		ReplyText func(childComplexity int) int
+		To        func(childComplexity int) int
 	}
 
 	JobSteps struct {
@@ -4085,6 +4097,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ExplainedJob.DecidedAt(childComplexity), true
+	case "ExplainedJob.due":
+		if e.ComplexityRoot.ExplainedJob.Due == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedJob.Due(childComplexity), true
 	case "ExplainedJob.id":
 		if e.ComplexityRoot.ExplainedJob.ID == nil {
 			break
@@ -4207,6 +4225,18 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ExplainedTurn.Outcome(childComplexity), true
+	case "ExplainedTurn.parent":
+		if e.ComplexityRoot.ExplainedTurn.Parent == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedTurn.Parent(childComplexity), true
+	case "ExplainedTurn.usd":
+		if e.ComplexityRoot.ExplainedTurn.USD == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedTurn.USD(childComplexity), true
 	case "ExplainedTurn.why":
 		if e.ComplexityRoot.ExplainedTurn.Why == nil {
 			break
@@ -4620,6 +4650,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.DecidedAt(childComplexity), true
+	case "Job.due":
+		if e.ComplexityRoot.Job.Due == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Due(childComplexity), true
 	case "Job.end":
 		if e.ComplexityRoot.Job.End == nil {
 			break
@@ -4746,6 +4782,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Question(childComplexity), true
+	case "Job.questions":
+		if e.ComplexityRoot.Job.Questions == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Questions(childComplexity), true
 	case "Job.queued":
 		if e.ComplexityRoot.Job.Queued == nil {
 			break
@@ -5042,6 +5084,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.JobPush.StartCommit(childComplexity), true
+
+	case "JobQuestion.failed":
+		if e.ComplexityRoot.JobQuestion.Failed == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobQuestion.Failed(childComplexity), true
+	case "JobQuestion.question":
+		if e.ComplexityRoot.JobQuestion.Question == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobQuestion.Question(childComplexity), true
+	case "JobQuestion.replyText":
+		if e.ComplexityRoot.JobQuestion.ReplyText == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobQuestion.ReplyText(childComplexity), true
+	case "JobQuestion.to":
+		if e.ComplexityRoot.JobQuestion.To == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobQuestion.To(childComplexity), true
 
 	case "JobSteps.cursor":
 		if e.ComplexityRoot.JobSteps.Cursor == nil {
@@ -12917,7 +12984,11 @@ type ExplainedTurn {
   eventId: ID!
   "Oldest first; empty if none is on record."
   attempts: [ExplainedAttempt!]!
-  "done, failed, stopped, suspended or parked, or waiting while its mail is kept for a person; null if it has no end on record."
+  "The id of the mail whose turn caused this one; null for the first, and if that is not on record."
+  parent: ID
+  "What its attempts and its sandbox have cost, a running attempt included; null if nothing of it is on record."
+  usd: Float
+  "done, failed, stopped, suspended or parked, running, or waiting while its mail is kept for a person; null if it has no end on record and is not known to run."
   outcome: String
   "Why it failed, or was stopped or parked, or which person had it."
   why: String
@@ -12979,7 +13050,7 @@ type ExplainedCall {
 type ExplainedJob {
   "As job takes it."
   id: ID!
-  "sandbox, question or approval."
+  "As in Job, in lower case."
   kind: String
   "Of an approval."
   tool: String
@@ -12995,6 +13066,8 @@ type ExplainedJob {
   decidedAt: Time
   "As in Job."
   queued: Boolean!
+  "As in Job."
+  due: Time
 }
 
 "What the attempts of a piece of work reported. Reflections are not counted."
@@ -13948,13 +14021,17 @@ enum JobKind {
   APPROVAL
   "A conversation that a person has. Its brief is the agent's reason to escalate."
   CONVERSATION
+  "A time. An answer ends the wait early."
+  TIMER
+  "The answers of other seats."
+  QUESTIONS
 }
 
 "The state of a job."
 enum JobState {
   "Its command was launched, or is queued. The seat's other work waits."
   RUNNING
-  "For a person."
+  "For a person, a time, or the answers of other seats."
   WAITING
   "A resume or another launch is due."
   READY
@@ -14092,6 +14169,22 @@ type Job {
   retries: Int!
   "Null unless sandbox.checkpoint applies to it."
   checkpoint: JobCheckpoint
+  "When a timer fires, or when questions stop waiting for their answers; null for never, and for other kinds."
+  due: Time
+  "The questions to other seats, in the agent's order; empty for other kinds."
+  questions: [JobQuestion!]!
+}
+
+"A job's question to a seat. It is open while reply and failed are both null."
+type JobQuestion {
+  "The seat."
+  to: ID!
+  "What it was asked."
+  question: String!
+  "Its reply, as JSON text."
+  replyText: String
+  "Why it has given none."
+  failed: String
 }
 
 "What a company uses."
@@ -15743,6 +15836,8 @@ func (ec *executionContext) childFields_ExplainedJob(ctx context.Context, field 
 		return ec.fieldContext_ExplainedJob_decidedAt(ctx, field)
 	case "queued":
 		return ec.fieldContext_ExplainedJob_queued(ctx, field)
+	case "due":
+		return ec.fieldContext_ExplainedJob_due(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ExplainedJob", field.Name)
 }
@@ -15777,6 +15872,10 @@ func (ec *executionContext) childFields_ExplainedTurn(ctx context.Context, field
 		return ec.fieldContext_ExplainedTurn_eventId(ctx, field)
 	case "attempts":
 		return ec.fieldContext_ExplainedTurn_attempts(ctx, field)
+	case "parent":
+		return ec.fieldContext_ExplainedTurn_parent(ctx, field)
+	case "usd":
+		return ec.fieldContext_ExplainedTurn_usd(ctx, field)
 	case "outcome":
 		return ec.fieldContext_ExplainedTurn_outcome(ctx, field)
 	case "why":
@@ -16041,6 +16140,10 @@ func (ec *executionContext) childFields_Job(ctx context.Context, field graphql.C
 		return ec.fieldContext_Job_retries(ctx, field)
 	case "checkpoint":
 		return ec.fieldContext_Job_checkpoint(ctx, field)
+	case "due":
+		return ec.fieldContext_Job_due(ctx, field)
+	case "questions":
+		return ec.fieldContext_Job_questions(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Job", field.Name)
 }
@@ -16159,6 +16262,20 @@ func (ec *executionContext) childFields_JobPush(ctx context.Context, field graph
 		return ec.fieldContext_JobPush_pushed(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type JobPush", field.Name)
+}
+
+func (ec *executionContext) childFields_JobQuestion(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "to":
+		return ec.fieldContext_JobQuestion_to(ctx, field)
+	case "question":
+		return ec.fieldContext_JobQuestion_question(ctx, field)
+	case "replyText":
+		return ec.fieldContext_JobQuestion_replyText(ctx, field)
+	case "failed":
+		return ec.fieldContext_JobQuestion_failed(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type JobQuestion", field.Name)
 }
 
 func (ec *executionContext) childFields_JobSteps(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -30695,6 +30812,29 @@ func (ec *executionContext) fieldContext_ExplainedJob_queued(_ context.Context, 
 	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "Boolean")
 }
 
+func (ec *executionContext) _ExplainedJob_due(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedJob_due(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Due, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedJob_due(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "Time")
+}
+
 func (ec *executionContext) _ExplainedMail_handle(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedMail) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -30955,6 +31095,52 @@ func (ec *executionContext) fieldContext_ExplainedTurn_attempts(_ context.Contex
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _ExplainedTurn_parent(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedTurn_parent(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Parent, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedTurn_parent(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedTurn", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ExplainedTurn_usd(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedTurn_usd(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.USD, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *float64) graphql.Marshaler {
+			return ec.marshalOFloat2ᚖfloat64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedTurn_usd(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedTurn", field, false, false, "Float")
 }
 
 func (ec *executionContext) _ExplainedTurn_outcome(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedTurn) (ret graphql.Marshaler) {
@@ -33547,6 +33733,61 @@ func (ec *executionContext) fieldContext_Job_checkpoint(_ context.Context, field
 	return fc, nil
 }
 
+func (ec *executionContext) _Job_due(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_due(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Due, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_due(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Job_questions(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_questions(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Questions, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.JobQuestion) graphql.Marshaler {
+			return ec.marshalNJobQuestion2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobQuestionᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Job_questions(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Job",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobQuestion(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _JobBackground_sender(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -34381,6 +34622,98 @@ func (ec *executionContext) _JobPush_pushed(ctx context.Context, field graphql.C
 }
 func (ec *executionContext) fieldContext_JobPush_pushed(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("JobPush", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _JobQuestion_to(ctx context.Context, field graphql.CollectedField, obj *model.JobQuestion) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobQuestion_to(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.To, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobQuestion_to(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobQuestion", field, false, false, "ID")
+}
+
+func (ec *executionContext) _JobQuestion_question(ctx context.Context, field graphql.CollectedField, obj *model.JobQuestion) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobQuestion_question(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Question, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobQuestion_question(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobQuestion", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobQuestion_replyText(ctx context.Context, field graphql.CollectedField, obj *model.JobQuestion) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobQuestion_replyText(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ReplyText, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobQuestion_replyText(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobQuestion", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobQuestion_failed(ctx context.Context, field graphql.CollectedField, obj *model.JobQuestion) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobQuestion_failed(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Failed, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobQuestion_failed(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobQuestion", field, false, false, "String")
 }
 
 func (ec *executionContext) _JobSteps_steps(ctx context.Context, field graphql.CollectedField, obj *model.JobSteps) (ret graphql.Marshaler) {
@@ -59165,6 +59498,11 @@ func (ec *executionContext) _ExplainedJob(ctx context.Context, sel ast.Selection
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "due":
+			out.Values[i] = ec._ExplainedJob_due(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -59274,6 +59612,16 @@ func (ec *executionContext) _ExplainedTurn(ctx context.Context, sel ast.Selectio
 		case "attempts":
 			out.Values[i] = ec._ExplainedTurn_attempts(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "parent":
+			out.Values[i] = ec._ExplainedTurn_parent(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "usd":
+			out.Values[i] = ec._ExplainedTurn_usd(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		case "outcome":
@@ -60115,6 +60463,16 @@ func (ec *executionContext) _Job(ctx context.Context, sel ast.SelectionSet, obj 
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "due":
+			out.Values[i] = ec._Job_due(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "questions":
+			out.Values[i] = ec._Job_questions(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -60507,6 +60865,54 @@ func (ec *executionContext) _JobPush(ctx context.Context, sel ast.SelectionSet, 
 		case "pushed":
 			out.Values[i] = ec._JobPush_pushed(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var jobQuestionImplementors = []string{"JobQuestion"}
+
+func (ec *executionContext) _JobQuestion(ctx context.Context, sel ast.SelectionSet, obj *model.JobQuestion) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, jobQuestionImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("JobQuestion")
+		case "to":
+			out.Values[i] = ec._JobQuestion_to(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "question":
+			out.Values[i] = ec._JobQuestion_question(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "replyText":
+			out.Values[i] = ec._JobQuestion_replyText(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "failed":
+			out.Values[i] = ec._JobQuestion_failed(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -68838,6 +69244,30 @@ func (ec *executionContext) unmarshalNJobMarkKind2githubᚗcomᚋseatᚑtenure�
 
 func (ec *executionContext) marshalNJobMarkKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobMarkKind(ctx context.Context, sel ast.SelectionSet, v model.JobMarkKind) graphql.Marshaler {
 	return v
+}
+
+func (ec *executionContext) marshalNJobQuestion2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobQuestionᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.JobQuestion) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNJobQuestion2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobQuestion(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNJobQuestion2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobQuestion(ctx context.Context, sel ast.SelectionSet, v *model.JobQuestion) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "JobQuestion!")
+		return graphql.Null
+	}
+	return ec._JobQuestion(ctx, sel, v)
 }
 
 func (ec *executionContext) unmarshalNJobState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobState(ctx context.Context, v any) (model.JobState, error) {

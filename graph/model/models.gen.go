@@ -964,6 +964,10 @@ type Job struct {
 	Retries int `json:"retries"`
 	// Null unless sandbox.checkpoint applies to it.
 	Checkpoint *JobCheckpoint `json:"checkpoint"`
+	// When a timer fires, or when questions stop waiting for their answers; null for never, and for other kinds.
+	Due *time.Time `json:"due"`
+	// The questions to other seats, in the agent's order; empty for other kinds.
+	Questions []*JobQuestion `json:"questions"`
 }
 
 // What led to a job. Its texts are as strangers, agents and tools wrote them.
@@ -1064,6 +1068,18 @@ type JobPush struct {
 	Publishing bool `json:"publishing"`
 	// Whether the push of commit is confirmed.
 	Pushed bool `json:"pushed"`
+}
+
+// A job's question to a seat. It is open while reply and failed are both null.
+type JobQuestion struct {
+	// The seat.
+	To string `json:"to"`
+	// What it was asked.
+	Question string `json:"question"`
+	// Its reply, as JSON text.
+	ReplyText *string `json:"replyText"`
+	// Why it has given none.
+	Failed *string `json:"failed"`
 }
 
 // A page of a job's steps.
@@ -2864,6 +2880,10 @@ const (
 	JobKindApproval JobKind = "APPROVAL"
 	// A conversation that a person has. Its brief is the agent's reason to escalate.
 	JobKindConversation JobKind = "CONVERSATION"
+	// A time. An answer ends the wait early.
+	JobKindTimer JobKind = "TIMER"
+	// The answers of other seats.
+	JobKindQuestions JobKind = "QUESTIONS"
 )
 
 var AllJobKind = []JobKind{
@@ -2871,11 +2891,13 @@ var AllJobKind = []JobKind{
 	JobKindQuestion,
 	JobKindApproval,
 	JobKindConversation,
+	JobKindTimer,
+	JobKindQuestions,
 }
 
 func (e JobKind) IsValid() bool {
 	switch e {
-	case JobKindSandbox, JobKindQuestion, JobKindApproval, JobKindConversation:
+	case JobKindSandbox, JobKindQuestion, JobKindApproval, JobKindConversation, JobKindTimer, JobKindQuestions:
 		return true
 	}
 	return false
@@ -3026,7 +3048,7 @@ type JobState string
 const (
 	// Its command was launched, or is queued. The seat's other work waits.
 	JobStateRunning JobState = "RUNNING"
-	// For a person.
+	// For a person, a time, or the answers of other seats.
 	JobStateWaiting JobState = "WAITING"
 	// A resume or another launch is due.
 	JobStateReady JobState = "READY"

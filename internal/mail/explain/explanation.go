@@ -30,6 +30,8 @@ type ExplainedTurn struct {
 	Handle   string             `json:"handle"`
 	EventID  string             `json:"eventId"`
 	Attempts []ExplainedAttempt `json:"attempts"`
+	Parent   *string            `json:"parent"`
+	USD      *float64           `json:"usd"`
 	Outcome  *string            `json:"outcome"`
 	Why      *string            `json:"why"`
 	Job      *ExplainedJob      `json:"job"`
@@ -87,6 +89,7 @@ type ExplainedJob struct {
 
 	DecidedAt *time.Time `json:"decidedAt"`
 	Queued    bool       `json:"queued,omitempty"`
+	Due       *time.Time `json:"due,omitempty"`
 }
 
 // ExplainedCost is what the attempts reported.
