@@ -186,7 +186,7 @@ func (s Subjects) TenureCheck(l Lease, claimed uint64) *Check {
 // but renewals and records such as those of schedules, e-mail and calls, which carry nothing that views keep.
 func (s Subjects) FleetEdges() []string {
 	f := s.prefix + ".fleet."
-	return []string{f + "lease.*.*.tenure", f + "host.*", f + "mailbox.*", f + "saga.*.*", f + "parked.*.*", f + "run.*", f + "integration.*", f + "estate.anchor", f + "erasure.*", f + "block.*", f + "removal.*", f + "ending.*.*", f + "company", f + "log"}
+	return []string{f + "lease.*.*.tenure", f + "host.*", f + "mailbox.*", f + "saga.*.*", f + "parked.*.*", f + "run.*", f + "integration.*", f + "estate.anchor", f + "erasure.*", f + "block.*", f + "cancel.*", f + "removal.*", f + "ending.*.*", f + "company", f + "log"}
 }
 
 // Families covers both subjects of every lease of one kind.
