@@ -65,6 +65,9 @@ func (m Mail) Answers() Questions {
 	}}
 }
 
+// AnswersJob reports whether the mail is the answer to a job's question. That job takes it, so it gets no turn.
+func (m Mail) AnswersJob() bool { return m.Type == A2AMessage && m.Questions.Job != "" }
+
 // And returns the questions of two messages that are worked on together.
 func (q Questions) And(other Questions) Questions {
 	all := Questions{Asked: max(q.Asked, other.Asked), Owed: slices.Clone(q.Owed)}

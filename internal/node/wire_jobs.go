@@ -62,6 +62,7 @@ func (n *Node) wireJobs(
 	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: lostcalls.KeyName, Gate: n.gate.Pass}}
 	jobs := jobhost.New(jobhost.Deps{
 		Store: n.Store, Shell: n.shell, Records: memories, CanRun: n.canRunSandbox, Log: n.Log,
+		Ask:         meter.Guard(agents{n}.send),
 		Coding:      launches,
 		Company:     n.company,
 		Turns:       seatTurns{memories, n},
@@ -78,17 +79,9 @@ func (n *Node) wireJobs(
 	channels.EndQuestion = jobs.EndQuestion
 	channels.CallOff = jobs.CallOff
 
-	limited := perRevision(n, func(c company.Company) (handles []string) {
-		for _, r := range c.Roles {
-			if r.DecideWithin > 0 || r.EscalateTo != "" {
-				handles = append(handles, r.Handle)
-			}
-		}
-		return handles
-	})
 	access := jobAccess{n.newJobReader(), n, jobs, sandboxes}
 	return jobs, module{
-		loops:    []task{jobs.Run, func(ctx context.Context) error { return jobs.EndOverdue(ctx, limited) }},
+		loops:    []task{jobs.Run, jobs.EndOverdue},
 		parts:    []component.Part{jobs},
 		worker:   workerHooks{jobs: jobs},
 		api:      func(d *graph.Deps) { d.Jobs = access },

@@ -43,7 +43,7 @@ func (a *asking) call(ctx context.Context, id, name string, args json.RawMessage
 	t, _ := a.tools.Find(name)
 	ctx, suspends := a.decide(ctx, t, args)
 	suspends = suspends && a.jobs != nil
-	if name == tool.NameAsk || suspends {
+	if tool.Asks(name) || suspends {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 	}
@@ -54,14 +54,22 @@ func (a *asking) call(ctx context.Context, id, name string, args json.RawMessage
 		return nil, tool.Refuse(name, "this turn has asked another seat, and is over: stop now")
 	}
 	value, err := a.fenced.Call(ctx, id, name, args)
-	switch {
-	case suspends && a.jobs.Suspended() != "":
+	if err == nil && tool.Asks(name) && !a.AwaitsJob() {
+		value, err = a.asked(ctx, name, args, value)
+	}
+	if tool.Asks(name) || suspends {
+		a.noteJob()
+	}
+
+	return value, err
+}
+
+// noteJob ends the turn if a call has asked for a job. The caller holds mu.
+func (a *asking) noteJob() {
+	if a.AwaitsJob() {
 		a.next, a.reply = job.FinishedID(a.jobs.Suspended()), job.Reply(a.jobs.Suspended())
 		a.over.Store(true)
-	case err == nil && name == tool.NameAsk:
-		err = a.asked(args, value)
 	}
-	return value, err
 }
 
 // decide is Tool.Decide, except that a call which may be a repeat asks for approval too.
@@ -91,28 +99,41 @@ func DoubtOf(ctx context.Context) Doubt {
 	return d
 }
 
-// asked notes the question that ends the turn, and what the tool returned. The caller holds mu.
-func (a *asking) asked(args, value json.RawMessage) (err error) {
+// asked notes the question that ends the turn, from what the tool has returned now or in an earlier attempt. The caller holds mu.
+func (a *asking) asked(ctx context.Context, name string, args, value json.RawMessage) (_ json.RawMessage, err error) {
+	if tool.StartedJob(value) { // but its attempt did not get to store that job, or the mail would have no turn
+		t, _ := a.tools.Find(name)
+		return a.tools.Call(t.Proceed(ctx), name, args)
+	}
+
 	var question struct{ ID, To string }
 	if err := json.Unmarshal(value, &question); err != nil {
-		return err
+		return nil, err
 	}
 	a.id = question.ID
 	_ = json.Unmarshal(args, &question) // the record of a very long question lacks them
-	a.next = events.OpenQuestion{ID: a.id}.Answer(question.To, 0, nil, "").ID
+	a.next = events.AnswerID(question.To, a.id)
 	a.over.Store(true)
 	a.reply, err = json.Marshal(map[string]json.RawMessage{"asked": args})
-	return err
+
+	return value, err
 }
 
-// askedBefore ends this turn with the question that an earlier attempt at the same work asked before its node died, and
-// reports whether there was one. The answer gets a turn of its own.
-func (a *asking) askedBefore(calls []tool.Past) bool {
+// askedBefore ends this turn with the questions that a person has just approved, or that an earlier attempt at the same work asked
+// before its node died, and reports whether there were any. A program with a journal comes to that call again by itself.
+func (a *asking) askedBefore(ctx context.Context, calls []tool.Past) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.ContainsFunc(calls, func(p tool.Past) bool {
-		return p.Tool == tool.NameAsk && p.Outcome == events.CallMade && a.asked(p.Args, p.Value) == nil && a.id != ""
-	})
+	a.noteJob()
+	for _, p := range calls {
+		ends := tool.Asks(p.Tool) && p.Outcome == events.CallMade && (a.journal == nil || !tool.StartedJob(p.Value))
+		if ends && !a.over.Load() {
+			_, _ = a.asked(ctx, p.Tool, p.Args, p.Value) // after an error the agent runs
+			a.noteJob()
+		}
+	}
+
+	return a.over.Load()
 }
 
 // callsForAllMail returns the earlier calls that were made for all of the turn's mail. A conversation's return can bring

@@ -171,11 +171,14 @@ func (b *mailbox) gathering(first events.Message) *gathering {
 	return g
 }
 
-// singly reports whether the mail has to be handled alone. A journal belongs to one mail. Behind a job every message is examined
+// singly reports whether the mail has to be handled alone. A journal belongs to one mail, and so does the reply to a job's question. Behind a job every message is examined
 // before it is held, because it may answer another job's question.
 func (b *mailbox) singly(mail events.Mail) bool {
 	w := b.worker
-	if w.Hooks.Journals != nil && w.Hooks.Journals(mail.Handle) {
+	if mail.AnswersJob() { // it gets no turn
+		return false
+	}
+	if mail.Questions.Job != "" || (w.Hooks.Journals != nil && w.Hooks.Journals(mail.Handle)) {
 		return true
 	}
 
@@ -245,6 +248,11 @@ func (g *gathering) take(ctx context.Context, msg events.Message) bool {
 		g.shut = g.worker.Jobs != nil && g.worker.Jobs.WasTaken(mail.Handle, mail.Conversation)
 		return false
 	}
+	if mail.AnswersJob() != g.mail.AnswersJob() || mail.Questions.Job != g.mail.Questions.Job {
+		g.shut = true
+		return false
+	}
+
 	g.bytes += len(mail.Data)
 	if g.bytes > maxBatchBytes || mail.Baggage.Audience() != g.mail.Baggage.Audience() || g.worker.continues(mail) || !g.mayShare(ctx, msg, mail) {
 		g.shut = true

@@ -238,7 +238,7 @@ func (c *fencedCalls) do(ctx context.Context, t tool.Tool, name string, args jso
 // admit numbers a call, and attests it.
 func (c *fencedCalls) admit(ctx context.Context, call events.OutsideCall) (events.OutsideCall, error) {
 	call.Number = int(c.outside.Add(1))
-	if call.Number > maxOutside && call.Tool != tool.NameAsk {
+	if call.Number > maxOutside && !tool.Asks(call.Tool) {
 		return call, errcode.New(errcode.ManyCalls, "%s refused: this turn has made %d calls that reach outside, and may make no more; end the turn", call.Tool, maxOutside)
 	}
 	return call, c.attest(ctx, call)

@@ -18,13 +18,15 @@ func (w *Worker) openJournal(ctx context.Context, a *attempt) {
 	t, r := a.turn, a.turn.recording
 	earlier := slices.DeleteFunc(w.earlierAttempts(ctx, a), lacksMail)
 	t.keepFirstCopy(earlier)
-	earlier = append(w.attemptsBeforeRerun(ctx, a), earlier...)
 	recorded := journal.Fold(earlier, a.box.m.Tenure.Owner.NodeID())
 	if len(recorded) > 0 {
 		r.Add(events.TurnStep{Kind: events.StepResumed, From: earlier[len(earlier)-1].Run, Taken: len(recorded)})
 	}
 
 	t.Journal = journal.New(recorded, r.Recorder)
+	if t.Rerun != nil && t.Rerun.Journal != nil {
+		t.Journal.Inherit(t.Rerun.Journal)
+	}
 	t.fixOpening()
 	t.Journal.Trust() // a program that fails at once has not failed on its opening
 }
@@ -57,41 +59,6 @@ func (t *Turn) keepFirstCopy(earlier []steps.Attempt) {
 		copied := &e.Attachments[i]
 		copied.Name, copied.Type, copied.Charset = file.Name, file.Type, file.Charset
 	}
-}
-
-// attemptsBeforeRerun returns the attempts of the turns that this one runs again after a person's decision, oldest first.
-func (w *Worker) attemptsBeforeRerun(ctx context.Context, a *attempt) (all []steps.Attempt) {
-	t, records := a.turn, a.turn.recording.records
-	if t.Rerun == nil {
-		return nil
-	}
-
-	for i, key := range append([]string{t.Rerun.WorkKey}, t.Rerun.Since...) {
-		conversation := t.Events[0].Conversation
-		if i == 0 {
-			conversation = t.Rerun.Events[0].Conversation
-		}
-
-		var attempts []steps.Attempt
-		err := records.read(ctx, true, func(ctx context.Context) (err error) {
-			attempts, err = records.Reader.Work(ctx, t.Seat, conversation, key)
-			return err
-		})
-		if err != nil {
-			a.logNotResumed(ctx, err)
-			return all
-		}
-
-		// The later keys are made from the ids of this work's jobs, but a sender has chosen the first.
-		all = append(all, slices.DeleteFunc(attempts, func(e steps.Attempt) bool {
-			if i > 0 {
-				return !slices.Equal(e.Chains, t.chains())
-			}
-			return lacksMail(e) || !t.sameWork(e, t.Rerun.Events)
-		})...)
-	}
-
-	return all
 }
 
 // fixOpening replaces the turn's opening by the recorded one, or else records it.
@@ -146,6 +113,9 @@ func resultOf(s events.TurnStep) (json.RawMessage, error) {
 
 // record adds a call's step to the record, and to the journal if the agent goes on from its result.
 func (a *asking) record(question string, s events.TurnStep) {
+	if a.journal != nil && a.AwaitsJob() {
+		a.journal.Suspend(question, s)
+	}
 	if a.journal == nil || s.Final {
 		a.recorder.Add(s)
 		return
@@ -153,6 +123,17 @@ func (a *asking) record(question string, s events.TurnStep) {
 
 	a.journal.Record(question, s)
 	a.noteEffect(s)
+}
+
+// astray is the error of a program that would wait for ever; see journal.Journal.Astray. It makes the job stuck at once.
+func astray(j *journal.Journal) error {
+	const why = "the program has twice gone on to a new wait without repeating the call that it had waited for"
+	j.Diverge(why)
+
+	return &runner.WaitError{
+		Why:   why + ". Its requests and calls must be the same in each run: get a time or a random value with turn.step",
+		Limit: 1, Alone: true,
+	}
 }
 
 // noteEffect tells the journal if a step's call has acted.

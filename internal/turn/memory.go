@@ -52,6 +52,8 @@ type Turn struct {
 	Rewords   bool             // its agent is a language model, which words things differently in each run
 	Questions events.Questions // that it answers
 	Asked     string           // the id of the question that it ended with; "" for none
+	// Journals says that the attempt will have a Journal. It is set before the turn's jobs are opened.
+	Journals bool
 	// Open has the calls that were open when the work was suspended; see tool.Earlier.
 	Open []tool.Past
 	// Rerun, if not nil, is what the agent gets in place of the job's result.

@@ -169,7 +169,7 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 		}
 	}
 	failed := o.Ending == EndFailed || o.Ending == EndBroke || o.Ending == EndPanicked
-	if a.ran && (failed || o.Ending == EndCompleted) {
+	if a.ran && !a.suspended && (failed || o.Ending == EndCompleted) {
 		t.Journal.Finish()
 	}
 	if failed {

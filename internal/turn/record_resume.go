@@ -61,7 +61,7 @@ func (w *Worker) earlierAttempts(ctx context.Context, a *attempt) []steps.Attemp
 		return nil
 	}
 
-	return slices.DeleteFunc(earlier, func(e steps.Attempt) bool { return !t.sameWork(e, t.Events) })
+	return slices.DeleteFunc(earlier, func(e steps.Attempt) bool { return !t.sameWork(e) })
 }
 
 func (a *attempt) logNotResumed(ctx context.Context, err error) {
@@ -72,12 +72,12 @@ func (a *attempt) logNotResumed(ctx context.Context, err error) {
 
 // sameWork reports whether another attempt had the same mail. Its ids alone do not say so: they can be used again once
 // mail is parked, or its completion has expired.
-func (t *Turn) sameWork(e steps.Attempt, mail []runner.TriggerEvent) bool {
+func (t *Turn) sameWork(e steps.Attempt) bool {
 	if e.Run == t.Run || e.Scope != t.Baggage.Scope || time.Since(e.Began) >= broker.CompletionsStay {
 		return false
 	}
 	return !slices.ContainsFunc(e.Steps, func(s events.TurnStep) bool {
-		return s.Kind == events.StepMail && !slices.ContainsFunc(mail, func(has runner.TriggerEvent) bool { return has.Repeats(s.Input) })
+		return s.Kind == events.StepMail && !slices.ContainsFunc(t.Events, func(has runner.TriggerEvent) bool { return has.Repeats(s.Input) })
 	})
 }
 

@@ -201,6 +201,7 @@ func (w *Worker) prepareAndInvoke(ctx context.Context, a *attempt) (runner.Reply
 func (w *Worker) prepare(ctx context.Context, a *attempt) error {
 	t, limit := a.turn, max(longest(a.agent.Runner), time.Minute)
 	expect(ctx, stepFor+limit)
+	t.Journals = t.recording.stored() && a.agent.Runner.Traits().Journals
 	if w.Tools != nil {
 		t.Tools = w.Tools(ctx, t.Seat)
 	}
@@ -291,7 +292,7 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply runner.Reply, er
 		a.agent.Acts = a.agent.Acts || calls.acted.Load()
 	}()
 
-	if !calls.askedBefore(t.callsForAllMail()) {
+	if !calls.askedBefore(ctx, t.callsForAllMail()) {
 		if err := w.fence(t); err != nil { // the reads since prepare can outlast the lease
 			return runner.Reply{}, err
 		}
@@ -300,6 +301,10 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply runner.Reply, er
 		a.reply, err = a.agent.Runner.Run(ctx, req, calls)
 		a.ran = !errors.Is(err, runner.ErrNotStarted)
 	}
+	if t.Journal.Astray() {
+		return runner.Reply{}, astray(t.Journal)
+	}
+
 	reply = a.reply
 	a.next, a.suspended = calls.end(t, &reply)
 	if errors.Is(err, runner.ErrAsked) {

@@ -23,7 +23,7 @@ func (m *Meter) Guard(send func(context.Context, events.Mail) error) func(contex
 
 func (m *Meter) admitMail(ctx context.Context, mail events.Mail) error {
 	chain, hops := mail.Baggage.Chain, mail.Baggage.Hops
-	if hops <= budget.FreeHops {
+	if hops <= budget.FreeHops && mail.Questions.Job == "" { // a job's questions multiply at each hop, and their answers add none
 		return nil
 	}
 	c, _ := m.company()

@@ -134,14 +134,15 @@ type Resume struct {
 	Messages json.RawMessage `json:"-"`
 }
 
-// Rerun is what a program was given in a turn that suspended only because a call may have been a repeat. The program has
-// not asked for a job, and would take its result for mail. So it gets that turn again, as after a crash.
+// Rerun is what a program was given in a turn that suspended, if it gets that turn again in place of the job's result. It does if it
+// has a journal, from which the call that has waited then returns. It also does if the call waited only because it may have been a
+// repeat: the program has not asked for a job, and would take its result for mail.
 type Rerun struct {
 	WorkKey string         `json:"work_key"` // its calls may have that as an argument
 	Attempt int            `json:"attempt"`
 	Events  []TriggerEvent `json:"events"`
 	Resume  *Resume        `json:"resume,omitempty"`
-	Since   []string       `json:"since,omitempty"` // the work keys of the turns that have run it again, if they have journals
+	Journal *journal.Kept  `json:"journal,omitempty"`
 }
 
 // Briefing is what the turn line says about the circumstances of an attempt. It changes from turn to turn, so it is
@@ -167,6 +168,7 @@ type OpenJob struct {
 	Args     json.RawMessage `json:"args,omitempty"` // long ones are a string with their beginning
 	Question string          `json:"question,omitempty"`
 	Brief    string          `json:"brief,omitempty"`
+	Due      time.Time       `json:"due,omitzero"`
 }
 
 // Recollection is what a seat's memory has of a turn's conversation, within the turn's scope. It decides what belongs to

@@ -19,9 +19,28 @@ const NameEscalate = "escalate"
 // would never end.
 const maxAsked = 50
 
-type askArgs struct {
+// A Question is the arguments of the tool ask.
+type Question struct {
 	To       string `json:"to" jsonschema:"handle of the seat or the person"`
 	Question string `json:"question" jsonschema:"with all that the other agent must know to answer it"`
+}
+
+// check returns the refusal of a call of the named tool that has the question, or nil.
+func (q Question) check(name string, run Run) error {
+	if err := events.ValidHandle(q.To); err != nil {
+		return Refuse(name, "to: %w", err)
+	}
+
+	switch {
+	case q.To == run.Seat:
+		return Refuse(name, "to: %s is your own seat", q.To)
+	case q.Question == "":
+		return Refuse(name, "question: write what you want to know")
+	case run.Questions.Asked >= maxAsked:
+		return Refuse(name, "%d questions have led to this one, which is the limit: finish with what you know", maxAsked)
+	}
+
+	return nil
 }
 
 // Ask returns the tool that asks a seat a question: {to, question} → {id, next}. The answer comes as mail
@@ -29,17 +48,9 @@ type askArgs struct {
 // asks under the same id.
 func Ask(sender func(context.Context, events.Mail) error) Tool {
 	t := New(NameAsk, "Asks another seat or a person of the company, and ends this turn. The answer comes as mail, in a turn of its own that begins with what you know now.", true,
-		func(ctx context.Context, c Call, args askArgs) (any, error) {
-			if err := events.ValidHandle(args.To); err != nil {
-				return nil, Refuse(NameAsk, "to: %w", err)
-			}
-			switch {
-			case args.To == c.Seat:
-				return nil, Refuse(NameAsk, "to: %s is your own seat", args.To)
-			case args.Question == "":
-				return nil, Refuse(NameAsk, "question: write what you want to know")
-			case c.Questions.Asked >= maxAsked:
-				return nil, Refuse(NameAsk, "%d questions have led to this one, which is the limit: finish with what you know", maxAsked)
+		func(ctx context.Context, c Call, args Question) (any, error) {
+			if err := args.check(NameAsk, c.Run); err != nil {
+				return nil, err
 			}
 			data, _ := json.Marshal(map[string]string{"question": args.Question}) // strings always encode
 			m := events.Mail{

@@ -71,6 +71,25 @@ func noted(t Tool, p Past) json.RawMessage {
 	return value
 }
 
+// WithNote returns a result that begins with a note: as the first part of a server's content, or else under the key note.
+func WithNote(value json.RawMessage, note string) json.RawMessage {
+	var result map[string]json.RawMessage
+	if json.Unmarshal(value, &result) != nil || result == nil {
+		return value
+	}
+
+	var content []json.RawMessage
+	if json.Unmarshal(result["content"], &content) == nil {
+		part, _ := json.Marshal(map[string]string{"type": "text", "text": note}) // all of these always encode
+		result["content"], _ = json.Marshal(slices.Insert(content, 0, part))
+	} else {
+		result["note"], _ = json.Marshal(note)
+	}
+	value, _ = json.Marshal(result)
+
+	return value
+}
+
 // Limits of what agents are shown of earlier calls, texts in bytes.
 const (
 	maxShown    = 4 << 10  // of one text

@@ -42,6 +42,11 @@ func (t Tool) Suspend(ctx context.Context) context.Context {
 	return context.WithValue(ctx, decided(t.Name), true)
 }
 
+// Proceed returns a context in which Decide finds that a call of t is made at once.
+func (t Tool) Proceed(ctx context.Context) context.Context {
+	return context.WithValue(ctx, decided(t.Name), false)
+}
+
 // Decide is Suspends for a call that is being made. A revision of the company may change the answer at any time, so
 // the returned context keeps the first one for all that handles the call.
 func (t Tool) Decide(ctx context.Context, args json.RawMessage) (_ context.Context, suspends bool) {

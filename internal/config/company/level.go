@@ -2,6 +2,7 @@ package company
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
@@ -17,6 +18,7 @@ func CheckLevel(doc []byte, fleet int) error {
 		check.walk(root, "", level.Base)
 		check.findMissingConfine(root)
 		check.findUndividedWeb(root)
+		check.findNewTools(root)
 	})
 	if err != nil {
 		return nil
@@ -88,6 +90,17 @@ func (c *levelCheck) findUndividedWeb(root strictyaml.Place) {
 		web, scope := placesAt(role, "web"), placesAt(role, "memory", "scope")
 		if len(web) > 0 && (len(scope) == 0 || isWord(scope[0], string(events.ScopeSeat))) {
 			c.add(web[0], level.Seven, "; until then, it works with memory: {scope: sender} on the role")
+		}
+	}
+}
+
+// findNewTools finds the built-in tools that older nodes do not know, and so refuse in seat_tools.
+func (c *levelCheck) findNewTools(root strictyaml.Place) {
+	for _, chosen := range placesAt(root, "roles", "*", "seat_tools", "*") {
+		for needs := max(c.fleet+1, level.Seven); needs <= level.Max; needs++ {
+			if slices.ContainsFunc(level.Names(level.Tool, needs), func(name string) bool { return isWord(chosen, name) }) {
+				c.add(chosen, needs, "")
+			}
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (c Company) Offers(r Role, tool string) bool {
 		return r.offersBesideDocuments(tool)
 	case r.SeatTools != nil && !slices.Contains(r.SeatTools, tool):
 		return false
-	case r.SeatTools == nil && r.chats() && r.writesShared(tool) && (r.hearsPeople() || c.exposes(r)):
+	case r.SeatTools == nil && r.chats() && (r.writesShared(tool) || tool == "wait") && (r.hearsPeople() || c.exposes(r)): // or people would get no reply
 		return false
 	case tool == "withdraw":
 		return c.mayHaveJobs(r)
@@ -44,7 +44,7 @@ func (c Company) Offers(r Role, tool string) bool {
 
 // mayHaveJobs reports whether the role's agent can ask for a job that it could withdraw.
 func (c Company) mayHaveJobs(r Role) bool {
-	return r.Sandbox != nil || len(r.Approve) > 0 ||
+	return r.Sandbox != nil || len(r.Approve) > 0 || c.Offers(r, "wait") ||
 		slices.ContainsFunc(r.Rules, func(rule CallRule) bool { return rule.Then == RequireApproval }) ||
 		c.Offers(r, "ask") && slices.ContainsFunc(c.Roles, func(o Role) bool { return o.Kind == Human })
 }
@@ -52,7 +52,7 @@ func (c Company) mayHaveJobs(r Role) bool {
 // lacksFor returns whom a model or an agent would need in the company to use a tool, or "".
 func (c Company) lacksFor(r Role, tool string) string {
 	switch {
-	case tool != "ask" && tool != "send" && tool != "seat_status" || !r.Runner.Traits().Model:
+	case !slices.Contains([]string{"ask", "ask_all", "send", "seat_status"}, tool) || !r.Runner.Traits().Model:
 		return ""
 	case tool == "ask" && len(c.Roles) < 2:
 		return "another role"

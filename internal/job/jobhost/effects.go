@@ -145,6 +145,10 @@ func (s *seat) perform(ctx context.Context, j job.Record, e job.Effect) error {
 		return s.launcher.Publish(ctx, j)
 	}
 
+	if e.Kind == job.AskSeats { // likewise
+		return s.askSeats(ctx, j)
+	}
+
 	if e.Kind == job.Resend {
 		if err := s.wakeBeforeMail(ctx, j.Conversation); err != nil {
 			return err
@@ -184,6 +188,11 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 		})
 		d.Changed(j.Handle)
 		return err
+	case job.GiveUp:
+		m := job.OverdueMail(j)
+		m.Time = utcNow()
+
+		return d.Worker.Send(ctx, m)
 	case job.Close:
 		return d.close(ctx, t, j)
 	case job.Post, job.PostReply:

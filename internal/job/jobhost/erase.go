@@ -206,8 +206,11 @@ func (d *Deps) answerOther(ctx context.Context, j job.Record, q events.OpenQuest
 	if j.Closed || erasures == nil || erasures.HasMail(j.Handle, q.ID) {
 		return nil
 	}
-	answer := q.Answer(j.Handle, 0, nil, "").ID
-	asker, err := d.reader().Newest(ctx, q.From, events.RowKey(answer))
+	key, ofJob := events.JobKey(q.Job)
+	if !ofJob {
+		key = events.RowKey(events.AnswerID(j.Handle, q.ID))
+	}
+	asker, err := d.reader().Newest(ctx, q.From, key)
 	if errors.Is(err, events.ErrNotFound) {
 		return nil
 	}

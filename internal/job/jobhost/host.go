@@ -49,6 +49,8 @@ type Deps struct {
 	Company func() company.Company
 	// Worker runs the seats' turns. Jobs share its tools, its ledger, and how it sends answers and delivers replies.
 	Worker *turn.Worker
+	// Ask sends a job's question to a seat, within the loop limit.
+	Ask func(context.Context, events.Mail) error
 	// CanRun says why the fleet cannot run such a sandbox now, or nil.
 	CanRun func(events.SandboxSpec) error
 	// Coding is what the launches of sandbox jobs depend on.

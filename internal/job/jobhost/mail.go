@@ -22,6 +22,10 @@ func (h *Host) Any(handle string) bool { return len(h.Records.Jobs(handle)) > 0 
 
 // Take implements turn.Jobs.
 func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bool, err error) {
+	if mail.AnswersJob() {
+		return true, h.of(mail.Handle).collect(ctx, mail)
+	}
+
 	jobs := h.Records.Jobs(mail.Handle)
 	if slices.ContainsFunc(jobs, func(j *job.Record) bool { return !job.TraitsOf(j.Kind).Hidden && job.Names(j, mail.ID) }) {
 		return true, nil

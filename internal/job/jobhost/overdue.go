@@ -2,9 +2,11 @@ package jobhost
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
@@ -13,13 +15,11 @@ import (
 
 const overdueEvery = time.Second
 
-// EndOverdue ends the waits that outlast their role's decide_within or escalate_within, until ctx ends. limited lists the seats that have one.
-func (h *Host) EndOverdue(ctx context.Context, limited func() []string) error {
+// EndOverdue fires timers, and ends the other waits that have lasted as long as they may, until ctx ends.
+func (h *Host) EndOverdue(ctx context.Context) error {
 	for retry.Sleep(ctx, overdueEvery) {
-		for _, handle := range limited() {
-			if s := h.of(handle); s != nil {
-				s.lapseAll(ctx)
-			}
+		for _, s := range h.all() {
+			s.lapseAll(ctx)
 		}
 	}
 	return nil
@@ -31,11 +31,14 @@ func (s *seat) lapseAll(ctx context.Context) {
 	default:
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
-	defer cancel()
-	role, _ := s.Company().Role(s.handle())
+
+	now := utcNow()
+	role := sync.OnceValue(func() company.Role { r, _ := s.Company().Role(s.handle()); return r })
 	for _, j := range s.jobs() {
-		if job.Overdue(*j, s.limitOf(role, *j), utcNow()) && s.lapse(ctx, j.Key) != nil {
+		if j.State != events.JobWaiting || j.Due.After(now) { // spares thousands of timers the rest
+			continue
+		}
+		if job.Overdue(*j, s.limitOf(role(), *j), now) && s.lapse(ctx, j.Key) != nil {
 			return // the next round tries again
 		}
 	}
@@ -43,6 +46,8 @@ func (s *seat) lapseAll(ctx context.Context) {
 
 // lapse ends the wait of a job if it is overdue.
 func (s *seat) lapse(ctx context.Context, key string) error {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
 	role, _ := s.Company().Role(s.handle())
 	_, err := s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
 		now := utcNow()

@@ -58,6 +58,8 @@ func (r *Rehearsal) Open(ctx context.Context, call caller) error {
 	if r.Unmatched != nil && r.AllTools {
 		return fmt.Errorf("a node would refuse this seat: %w", r.Unmatched)
 	}
+
+	a.offerQuestions(r.Company, r.Role)
 	if r.Decided {
 		if err := r.resume(ctx, call); err != nil {
 			return err

@@ -73,7 +73,7 @@ func (a *attempt) describe(ctx context.Context, c company.Company, jobs []*job.R
 			return events.Shorten(string(data), maxValueShown)
 		}
 		o := runner.OpenJob{
-			ID: j.ID(), Kind: j.Kind, State: j.State, To: approval.Decider(c, *j), Created: j.Created,
+			ID: j.ID(), Kind: j.Kind, State: j.State, To: approval.Decider(c, *j), Created: j.Created, Due: j.Due,
 			Tool: j.Tool, Question: text(job.LastExchange(*j).Question), Brief: text(j.Brief),
 		}
 		if args := text(j.Args); json.Valid([]byte(args)) {
@@ -194,7 +194,7 @@ func (a *attempt) restoreJoiners(ctx context.Context, j job.Record) error {
 // other words.
 func (a *attempt) madeBefore(name string, e turn.TurnEnd) string {
 	open := slices.DeleteFunc(a.withoutOthers(a.doubt.Open), isLost)
-	if a.runsAgain(e) && len(open) > 1 { // one of them may have been made in place of this call
+	if a.doubt.Only && a.runsAgain(e) && len(open) > 1 { // one of them may have been made in place of this call
 		return approval.MayRepeat(open)
 	}
 

@@ -30,13 +30,13 @@ const repeatNote = "Not made again: a person denied this call as a repeat. Treat
 // not only the ones that it has yet to repeat.
 func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 	r.Doubted = a.doubt.Only
-	r.Anew = r.Doubted && e.Reply.Messages == nil
+	r.Anew = (r.Doubted && e.Reply.Messages == nil) || a.turn.Journal != nil
 	calls := e.Open
 	switch {
 	case a.runsAgain(e):
 		r.Rerun = a.rerun()
 		r.Wording = a.turn.Wording
-		if a.requested != nil && a.requested.Tool != tool.NameAsk { // a question needs its id
+		if r.Doubted && !tool.Asks(a.requested.Tool) { // a question needs its id
 			r.IfDenied = r.Wording.IfDenied(tool.Past{Tool: a.requested.Tool, Args: json.RawMessage(a.text)}, a.doubt.Open, e.Closed)
 		}
 		calls = slices.Concat(e.Closed, calls)
@@ -46,8 +46,9 @@ func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 
 	room := maxOpenValues
 	for _, p := range a.withoutOthers(calls) {
-		answered := p.Tool == tool.NameAsk && p.Outcome == events.CallMade // that ended its turn
-		if isLost(p) || answered {                                         // the resume gets lost calls as Before again
+		// A question has ended its turn, so only a program with a journal repeats it.
+		answered := tool.Asks(p.Tool) && p.Outcome == events.CallMade && a.turn.Journal == nil
+		if isLost(p) || answered { // the resume gets lost calls as Before again
 			continue
 		}
 
@@ -63,23 +64,24 @@ func (a *attempt) keepOpen(e turn.TurnEnd) (r jobstore.Repeats) {
 	return r
 }
 
-// runsAgain reports whether the agent is to get this turn again after the decision; see runner.Rerun.
+// runsAgain reports whether the agent is to get this turn again after the job; see runner.Rerun.
 func (a *attempt) runsAgain(e turn.TurnEnd) bool {
-	readsResult := a.turn.Rewords || (a.turn.ListedTools && a.turn.Journal == nil) // with a journal, its model goes on from the call
-	return a.doubt.Only && e.Reply.Messages == nil && !readsResult
+	readsResult := e.Reply.Messages != nil || a.turn.Rewords || a.turn.ListedTools
+	return a.requested != nil && (a.turn.Journal != nil || (a.doubt.Only && !readsResult))
 }
 
 // rerun returns what the agent was given in this turn.
 func (a *attempt) rerun() *runner.Rerun {
 	t := a.turn
-	if t.Rerun == nil {
-		return &runner.Rerun{WorkKey: t.WorkKey, Attempt: t.Attempt, Events: t.Events, Resume: t.Resume}
+	r := runner.Rerun{WorkKey: t.WorkKey, Events: t.Events, Resume: t.Resume}
+	if t.Rerun != nil {
+		r = *t.Rerun
 	}
 
-	r := *t.Rerun
 	r.Attempt += t.Attempt
+	r.Journal = nil
 	if t.Journal != nil {
-		r.Since = append(slices.Clip(r.Since), t.WorkKey)
+		r.Journal = t.Journal.Keep()
 	}
 
 	return &r

@@ -76,6 +76,7 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 		return err
 	}
 
+	a.offerQuestions(c, role)
 	if a.due != nil {
 		err = a.resume(ctx, call)
 	} else {
@@ -126,7 +127,7 @@ func (a *attempt) restore(ctx context.Context, j job.Record) error {
 		s.Messages = s.Conversation
 	}
 	a.turn.Resume, a.repeats = &s.Resume, s.Repeats
-	a.turn.Open = s.Repeats.Calls()
+	a.turn.Open, a.turn.Wording = s.Repeats.Calls(), s.Repeats.Wording
 
 	return nil
 }
@@ -180,19 +181,32 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 		}
 	}
 
+	return a.tell(ctx, a.get(key), args)
+}
+
+// tell gives the turn what became of j, whose call has args if it is an approval.
+func (a *attempt) tell(ctx context.Context, j job.Record, args json.RawMessage) error {
+	var value json.RawMessage
+	var err error
 	if a.repeats.Requested != "" {
-		value, err := a.reader().Load(ctx, a.get(key), a.get(key).Result)
-		if err != nil {
+		if value, err = a.reader().Load(ctx, j, j.Result); err != nil {
 			return err
 		}
-		a.turn.Wording, a.turn.Open = reopen(a.repeats, a.get(key), args, value)
+		a.turn.Wording, a.turn.Open = reopen(a.repeats, j, args, value)
 	}
-	if len(a.later.Events) == 0 { // only the job's result has the mail that joined
-		a.turn.Rerun = a.repeats.Rerun
+	if tool.Asks(j.Tool) && tool.StartedJob(value) && a.requested == nil { // the attempt that made the call has not stored that job
+		if _, err := a.requestQuestions(ctx, j.Tool, args); err != nil {
+			return err
+		}
 	}
 
-	a.turn.Events[0].Attachments = a.laterFiles(a.get(key))
-	a.turn.Events[0].Data, err = a.outcome(ctx, a.get(key))
+	event := &a.turn.Events[0]
+	event.Attachments = a.laterFiles(j)
+	if event.Data, err = a.outcome(ctx, j); err != nil {
+		return err
+	}
+	a.turn.Rerun, err = a.rerunAfter(ctx, j, event.Data)
+
 	return err
 }
 
@@ -203,7 +217,7 @@ func (a *attempt) noteApproved(j job.Record, past tool.Past, madeNow bool) tool.
 	}
 	switch {
 	case !madeNow || past.Outcome == events.CallRefused:
-	case j.Tool == tool.NameAsk: // there it ends the turn, as a question does; the answer resumes the agent
+	case tool.Asks(j.Tool): // there it ends the turn, as a question does; the answer resumes the agent
 		a.turn.Before = append(a.turn.Before, past)
 	default:
 		a.approved = []tool.Past{past}
@@ -273,7 +287,7 @@ func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage,
 	if j.Why != "" {
 		data["why"] = j.Why
 	}
-	if a.repeats.Doubted && j.Outcome == events.JobDenied && !j.Decided.IsZero() && j.Tool != tool.NameAsk { // an expired approval proves nothing
+	if a.repeats.Doubted && j.Outcome == events.JobDenied && !j.Decided.IsZero() && !tool.Asks(j.Tool) { // an expired approval proves nothing
 		data["note"] = repeatNote
 	}
 	if len(a.later.Events) > 0 {

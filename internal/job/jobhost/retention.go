@@ -61,7 +61,6 @@ func (h *Host) all() []*seat {
 
 func (h *Host) prune(ctx context.Context) (err error) {
 	for _, s := range h.all() {
-		s.lapseAll(ctx) // for an escalation whose role has lost escalate_to since
 		for _, j := range s.jobs() {
 			if len(job.Owed(*j)) > 0 || j.Deferred { // it may have been stored after its writer stopped waiting
 				s.reconcile(j.Key)

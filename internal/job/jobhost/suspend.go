@@ -86,7 +86,7 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 	case kind.Judged:
 		j.Why = a.madeBefore(j.Tool, e)
 		j.ApproveAfter = a.turn.UnderWayUntil
-		if a.doubt.Only && j.Why != "" && j.Tool != tool.NameAsk {
+		if a.doubt.Only && j.Why != "" && !tool.Asks(j.Tool) {
 			j.Why += ". " + approval.RepeatAdvice
 		}
 		j.Version = a.turn.About.Version()
@@ -159,7 +159,7 @@ func (a *attempt) save(e turn.TurnEnd) (s jobstore.Context) {
 		if t.Rerun != nil { // the agent has not read this result
 			s.Results = r.Results
 		}
-		if e.Reply.JSON == nil && a.due != nil && a.due.j.Tool == tool.NameAsk { // the approved question ended the turn
+		if e.Reply.JSON == nil && a.due != nil && a.due.j.Approved && tool.Asks(a.due.j.Tool) { // the approved question ended the turn
 			e.Reply.JSON = r.State
 			if e.Reply.Messages == nil {
 				e.Reply.Messages = r.Messages

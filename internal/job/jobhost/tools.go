@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
+	"github.com/seat-tenure/tenure/internal/mail/journal"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -32,11 +33,6 @@ type sandboxArgs struct {
 
 type escalateArgs struct {
 	Reason string `json:"reason" jsonschema:"what the person needs to know, in a sentence or two"`
-}
-
-type questionArgs struct {
-	To       string `json:"to"`
-	Question string `json:"question"`
 }
 
 func always(json.RawMessage) bool { return true }
@@ -60,6 +56,9 @@ func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []to
 	}
 	if role.Sandbox != nil {
 		tools = append(tools, a.runSandbox(role))
+	}
+	if c.Offers(role, tool.NameWait) {
+		tools = append(tools, a.wait())
 	}
 	if role.EscalateTo != "" {
 		tools = append(tools, a.escalate(role))
@@ -101,12 +100,12 @@ func (a *attempt) escalate(role company.Role) tool.Tool {
 // ask returns the tool ask, which suspends on a question to a person, and on one to a seat that needs approval.
 func (a *attempt) ask(c company.Company, ask tool.Tool, needsApproval func(json.RawMessage) bool) tool.Tool {
 	toHuman := func(raw json.RawMessage) bool {
-		var args questionArgs
+		var args tool.Question
 		_ = json.Unmarshal(raw, &args) // either tool refuses what it cannot read
 		role, ok := c.Role(args.To)
 		return ok && role.Kind == company.Human
 	}
-	askPerson := tool.New(ask.Name, "", true, func(ctx context.Context, _ tool.Call, args questionArgs) (any, error) {
+	askPerson := tool.New(ask.Name, "", true, func(ctx context.Context, _ tool.Call, args tool.Question) (any, error) {
 		return a.request(ctx, ask.Name, "question", args.Question, job.Record{Kind: events.JobQuestion, To: args.To})
 	})
 	suspends := func(raw json.RawMessage) bool { return toHuman(raw) || needsApproval(raw) }
@@ -163,6 +162,8 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 		return nil, tool.Refuse(name, "%s: it is empty", field)
 	case len(text) > job.MaxText:
 		return nil, tool.Refuse(name, "%s: %d bytes, and the limit is %d", field, len(text), job.MaxText)
+	case a.turn.Journal.TooLarge():
+		return nil, tool.Refuse(name, "this work cannot wait, because its journal is over %d MiB: finish it, and hand on the rest with send", journal.MaxKept>>20)
 	}
 	j.Key = cmp.Or(a.reserved, events.RowKey(rand.Text()))
 	if full := a.reserve(j.Key); full != "" {

@@ -130,7 +130,7 @@ func (s *seat) callsKeptBy(ctx context.Context, j job.Record) (calls []tool.Past
 	}
 
 	// A question is answered, or else job.UnderWayOf describes it.
-	return slices.DeleteFunc(calls, func(c tool.Past) bool { return c.Tool == tool.NameAsk }), nil
+	return slices.DeleteFunc(calls, func(c tool.Past) bool { return tool.Asks(c.Tool) }), nil
 }
 
 // undelivered describes the replies that the customer of a taken conversation has not got.

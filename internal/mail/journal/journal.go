@@ -56,6 +56,12 @@ type Journal struct {
 	continued bool // an earlier attempt has left steps
 	diverged  bool
 	unread    bool // see StopReading
+
+	// For a wait; see Kept.
+	inherited Kept
+	used      []events.TurnStep // nil once size is over MaxKept
+	size      int
+	waiting   events.TurnStep
 }
 
 // New returns the journal of an attempt, which takes over recorded, and adds new steps to the recorder.
@@ -96,6 +102,7 @@ func (j *Journal) Replay(question string) (_ events.TurnStep, found bool) {
 	s, found := j.unused[j.next(question)]
 	if found {
 		j.use(question, s)
+		j.keep(s)
 	} else {
 		j.suspects = j.answer // the program may fail on what its model has told it to find
 	}
@@ -107,9 +114,8 @@ func (j *Journal) Replay(question string) (_ events.TurnStep, found bool) {
 func (j *Journal) Unused(digest string) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	_, has := j.unused[digest]
 
-	return has
+	return j.isUnused(digest)
 }
 
 // Record adds a step to the record as the next answer to a question.
@@ -122,6 +128,9 @@ func (j *Journal) Record(question string, s events.TurnStep) {
 	defer j.mu.Unlock()
 	s.Digest = j.next(question)
 	j.use(question, s)
+	if j.recorder.Resumable(s) {
+		j.keep(s)
+	}
 
 	j.recorder.Add(s)
 	if s.Kind == events.StepAnswer { // it was paid for, so it does not wait for other steps

@@ -70,6 +70,12 @@ func (r *Recorder) Add(s events.TurnStep) {
 	}
 }
 
+// Resumable reports whether a later attempt may go on from a step that is added now.
+func (r *Recorder) Resumable(s events.TurnStep) bool {
+	barred := r != nil && r.barred.Load() && (s.Kind == events.StepAnswer || s.Kind == events.StepCall)
+	return !s.Final && !barred
+}
+
 // HasSecret reports whether the record would remove something from a text.
 func (r *Recorder) HasSecret(text []byte) bool {
 	if r == nil || r.w == nil || r.w.Hider == nil {

@@ -87,11 +87,30 @@ type outcome struct {
 	ExitCode      *int `json:"exit_code"`
 	Question      string
 	Reply         string
+	Answers       []answer
 	Joined        struct {
 		Events []mail
 		Calls  []pastCall
 	}
 	files []events.Attachment
+}
+
+// answer is what became of one question of ask_all.
+type answer struct {
+	To, Failed string
+	Reply      json.RawMessage
+	Cut        bool
+}
+
+func (a answer) line() string {
+	switch {
+	case a.Failed != "":
+		return name(a.To) + " has not answered: " + quote(a.Failed)
+	case a.Cut:
+		return name(a.To) + " answers, cut short: " + oneLine(a.Reply)
+	}
+
+	return name(a.To) + " answers: " + oneLine(a.Reply)
 }
 
 func readOutcome(m mail) outcome {
@@ -109,6 +128,10 @@ func (o outcome) subject() string {
 		return "Your question" + about(o.Question)
 	case o.Kind == events.JobConversation:
 		return "The request for a person"
+	case o.Kind == events.JobTimer:
+		return "Your wait"
+	case o.Kind == events.JobQuestions:
+		return "Your call of ask_all"
 	}
 	return "Your earlier call"
 }
@@ -138,6 +161,12 @@ func (o outcome) result() (string, []llm.Image) {
 		return because(o.Note, o.Why), nil
 	case o.Kind == events.JobApproval:
 		return o.pastCall.result()
+	case o.Kind == events.JobTimer && o.Outcome == string(events.JobDone):
+		return "The wait is over.", nil
+	case o.Kind == events.JobTimer:
+		return "A person of your company has ended the wait early, and says: " + quote(o.Reply), nil
+	case len(o.Answers) > 0:
+		return strings.Join(list("The answers, in the order of your questions:", o.Answers, answer.line), "\n"), nil
 	case o.Outcome == string(events.JobAnswered):
 		return cmp.Or(strings.TrimSpace(o.Reply), "It was answered, but the answer is not kept."), nil
 	case o.Kind == events.JobQuestion:

@@ -57,7 +57,7 @@ func planCalls(calls []llm.FunctionCall, tools []tool.Tool) [][]int {
 		// Only servers say whether a tool reads. Some of ours write without reaching outside.
 		reads := t.Hints != nil && !t.Recorded()
 		switch {
-		case c.Function.Name == tool.NameAsk || t.Suspends(json.RawMessage(c.Function.Arguments)):
+		case tool.Asks(c.Function.Name) || t.Suspends(json.RawMessage(c.Function.Arguments)):
 			last, reads = append(last, []int{i}), false
 		case reads && reading:
 			steps[len(steps)-1] = append(steps[len(steps)-1], i)

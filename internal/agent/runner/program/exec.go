@@ -287,6 +287,11 @@ type talk struct {
 
 	runID   string // that a kept program may echo
 	running bool   // the program has had a turn before
+
+	// See answerHeld.
+	held      []Line
+	patience  <-chan time.Time
+	impatient bool
 }
 
 // run talks until there is a verdict. It does one call after another: the
@@ -306,9 +311,15 @@ func (t *talk) run(ctx context.Context, first []byte) verdict {
 	}
 	gone := t.child.Gone
 	for {
+		if v, over := t.answerHeld(ctx); over {
+			return v
+		}
+
 		select {
 		case <-ctx.Done():
 			return t.stopped(ctx)
+		case <-t.patience:
+			t.impatient = true
 		case <-gone:
 			if !t.child.Clean() {
 				// Killed: the program died of it, but what it started may hold its
@@ -359,13 +370,7 @@ func (t *talk) line(ctx context.Context, text []byte) (v verdict, over bool) {
 		l.show(preview.From(ctx))
 		return verdict{}, false
 	case LineCall:
-		result, err := t.calls.answer(ctx, "", l)
-		if errors.Is(err, runner.ErrFenced) {
-			return verdict{farewell: farewellFenced, err: func(Trace) error { return err }}, true
-		}
-		if ctx.Err() != nil || !t.child.Write(ctx, result) {
-			return t.stopped(ctx), true
-		}
+		t.held = append(t.held, l)
 		return verdict{}, false
 	default:
 		panic(fmt.Sprintf("turn: DecodeLine let type %q through", l.Type))

@@ -3,6 +3,9 @@ package program
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
@@ -55,4 +58,56 @@ func (c *programCalls) listedTools() (json.RawMessage, error) {
 	}
 
 	return list, err
+}
+
+// catchUpFor is how long a new call waits for the program to repeat the calls from before its last wait.
+const catchUpFor = 5 * time.Second
+
+// answerHeld answers the calls that the program has made, in their order. But after a wait, its parallel branches start anew, and one may
+// overtake the others. Its new call is held until those have got their results. Else it would pass for a repeat in other words, or
+// end the turn before they have.
+func (t *talk) answerHeld(ctx context.Context) (_ verdict, over bool) {
+	for {
+		i := slices.IndexFunc(t.held, func(l Line) bool { return t.impatient || !t.calls.ahead(l) })
+		if i < 0 {
+			break
+		}
+
+		l := t.held[i]
+		t.held = slices.Delete(t.held, i, i+1)
+		if v, over := t.answer(ctx, l); over {
+			return v, true
+		}
+	}
+
+	if len(t.held) > 0 && t.patience == nil {
+		t.patience = time.After(catchUpFor)
+	}
+	t.impatient = t.impatient || len(t.held) >= maxHeld
+
+	return verdict{}, false
+}
+
+// maxHeld bounds the calls that answerHeld keeps in memory.
+const maxHeld = 256
+
+// ahead is journal.Journal.Ahead for a line. Only the seat's tools can be held: a step may be on the way to a call that has waited.
+func (c *programCalls) ahead(l Line) bool {
+	return c.journal != nil && slices.ContainsFunc(c.tools, func(t tool.Tool) bool { return t.Name == l.Tool }) && c.journal.Ahead(tool.SameCall(l.Tool, l.Args))
+}
+
+// answer makes a call and writes its result. A program with a journal gets none if the call has to wait: it is ended, and a later
+// run gets that result.
+func (t *talk) answer(ctx context.Context, l Line) (_ verdict, over bool) {
+	result, err := t.calls.answer(ctx, "", l)
+	switch {
+	case errors.Is(err, runner.ErrFenced):
+		return verdict{farewell: farewellFenced, err: func(Trace) error { return err }}, true
+	case t.calls.journal != nil && t.calls.AwaitsJob():
+		return verdict{farewell: farewellFenced}, true
+	case ctx.Err() != nil || !t.child.Write(ctx, result):
+		return t.stopped(ctx), true
+	}
+
+	return verdict{}, false
 }

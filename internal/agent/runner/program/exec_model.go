@@ -67,7 +67,11 @@ func (e Exec) serveModel(ctx context.Context, req runner.Request, calls *program
 			*reply = runner.Reply{}
 			*err = cmp.Or(*err, calls.blame(nil)) // an error is blamed already
 		}
-		proxy.Close(modelproxy.AnswerGrace)
+		if calls.AwaitsJob() { // the program needs them when it goes on, so only ctx ends the wait
+			proxy.Close(e.limit())
+		} else {
+			proxy.Close(modelproxy.AnswerGrace)
+		}
 	}
 }
 

@@ -32,7 +32,7 @@ func Needed(c company.Company, role company.Role, name string, args json.RawMess
 
 // Entry returns the name by which approve and rules know a tool. That is send for every way to wake another agent.
 func Entry(name string) string {
-	if name == tool.NameAsk || slices.Contains(assigning, name) {
+	if tool.Asks(name) || slices.Contains(assigning, name) {
 		return tool.NameSend
 	}
 	return name
@@ -40,7 +40,7 @@ func Entry(name string) string {
 
 // Covered reports whether the tool's Entry applies to this call. It does not to one that wakes no other agent.
 func Covered(c company.Company, role company.Role, name string, args json.RawMessage) bool {
-	if Entry(name) == name {
+	if Entry(name) == name || name == tool.NameAskAll {
 		return true
 	}
 	var names struct{ To, Owner string }

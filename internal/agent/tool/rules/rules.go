@@ -97,6 +97,10 @@ func Check(c company.Company, role company.Role, call Call) Verdict {
 	if !approval.Covered(c, role, call.Tool, v.Args) {
 		return v
 	}
+	if call.Tool == tool.NameAskAll {
+		call.Args = v.Args
+		return checkQuestions(c, role, call)
+	}
 
 	in, written := inputsOf(role, call, args)
 	entry := approval.Entry(call.Tool)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -80,7 +79,7 @@ func (v *Verdict) charge(c company.Company, rule company.CallRule, call Call, in
 
 // add charges a total once, even if several rules limit it.
 func (v *Verdict) add(c events.TotalCharge) {
-	i := slices.IndexFunc(v.Totals, func(o events.TotalCharge) bool { return o.Key == c.Key })
+	i := v.totalOf(c.Key)
 	if i < 0 {
 		v.Totals = append(v.Totals, c)
 		return
