@@ -4,8 +4,8 @@
 // Every function takes a record by value and returns the next one, without changing what the two share.
 // Package jobhost stores the result before it acts on it.
 //
-// A job is work on which a turn suspends: a sandbox command, a question to a person, an approval, or a conversation
-// that a person has taken. Start reading at job.go. "An approval" in docs/design/README.md follows one job through
+// A job is work on which a turn suspends: a sandbox command, a question to a person, an approval, a timer, questions
+// to seats, or a conversation that a person has taken. Start reading at job.go. "An approval" in docs/design/README.md follows one job through
 // the code.
 //
 // # Adding a kind of job
@@ -15,10 +15,8 @@
 // kind. Some code, mostly for texts and reports, compares kinds. So also read each use of events.JobApproval,
 // JobQuestion, JobSandbox and JobConversation.
 //
-// The state JobWaiting means "waiting for a person", whatever the kind: notify.Waits sends notices about such a job,
-// and [Overdue] ends its wait after decide_within. JobRunning needs a sandbox. So if your kind waits for something
-// else, such as a date, check each use of JobWaiting too, and write a loop that calls [Ready] when the wait is over.
-// EndOverdue in internal/job/jobhost/overdue.go, which internal/node/wire_jobs.go starts, is such a loop.
+// The state JobWaiting means "waiting for a person", unless the kind is Unattended: notify.Waits sends notices about such
+// a job, and [Overdue] ends its wait after decide_within. JobRunning needs a sandbox.
 //
 //  1. In events/job.go, add the JobKind, list it in validate, and give JobRecorded its fields. Add a JobOutcome if none
 //     fits. Add an example and its fixture, as "Adding an event" in package events describes.
