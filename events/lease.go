@@ -180,6 +180,7 @@ const (
 	ReasonRetirement    Reason = "retirement"     // the claim of a mailbox's retirement, R6
 	ReasonAskTimeout    Reason = "ask_timeout"    // maintenance claimed the seat to fail overdue questions
 	ReasonErasure       Reason = "erasure"        // an erasure claimed the seat to end a customer's work
+	ReasonCancellation  Reason = "cancellation"   // a cancellation claimed the seat to complete the work that waits there
 )
 
 func (e LeaseClaimed) validate() error {

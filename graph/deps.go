@@ -61,6 +61,7 @@ type Deps struct {
 	Eraser      eraser        // nil in a replay
 
 	Conversations *conversation.Index // nil: conversations are listed from the views, and their text is not searched
+	Canceller     canceller           // nil in a replay
 	Blocks        blockList           // nil in a replay
 	Flags         *flags.Store        // nil in a replay
 

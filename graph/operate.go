@@ -61,7 +61,7 @@ func (m mutationResolver) PauseSeat(ctx context.Context, handle string, stopTurn
 	return m.onSeat(ctx, handle, asked(reason, dryRun), operation.PauseSeat{Handle: handle, StopTurn: is(stopTurn)})
 }
 
-// StopConversation ends one turn of a seat.
+// StopConversation ends the work of one conversation of a seat.
 func (m mutationResolver) StopConversation(ctx context.Context, handle, conversation string, dryRun *bool, reason string) (model.OperationResult, error) {
 	if err := line("conversation", conversation, maxConversation); err != nil {
 		return nil, err
@@ -165,6 +165,7 @@ func (m mutationResolver) carryOut(ctx context.Context, by operation.Act, do fun
 	}
 	out.Copies, out.Turn, out.UnderWay = done.Copies, done.Turn, done.UnderWay
 	out.Resize = done.Resize
+	out.Cancelled = done.Cancelled
 	if by.DryRun {
 		err = m.deps.withReading(ctx, func(_ context.Context, r *reading) { out.DryRun = &model.DryRun{Would: done.Would, AsOf: r.asOf} })
 	}

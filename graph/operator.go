@@ -34,4 +34,6 @@ type Done struct {
 	// UnderWay is what the agent had begun in a conversation that Intervene has taken.
 	UnderWay []*model.UnderWay
 	Resize   *model.ResizeStep // that ResizeLog took
+
+	Cancelled *model.CancelledWork // of CancelWork
 }

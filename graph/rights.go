@@ -58,7 +58,7 @@ var rootRules = map[string][]rule{
 		{ofSeat, RoleDecide, "applyPrompt rehearseTurn rehearseMessage"}, // as for rehearsalPlan
 		{ofSeat, 0, "rehearseUserMessage"},                               // it reads what the seat remembers of the user
 		{filtered, 0, "cancelJob retryJob"},
-		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation replayParked dropParked
+		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation cancelWork replayParked dropParked
 			dropWaiting forgetMemory pinSkill teachSkill restoreSkill takeConversation returnConversation flagReply unflagReply`},
 		{ofCompany, 0, `drainNode cordonNode uncordonNode evictNode readmitNode removeLogServer resizeLog leadLogServer upgradeFleet reanchor applyCompany
 			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage syncPage deleteSyncedPage

@@ -10,7 +10,7 @@ var closedFields = map[string]string{
 // openFields are shown to whoever may see their parent, by type. List a field here only if it says nothing of another
 // seat, token or person. Types that no narrow caller can reach need no entry.
 var openFields = map[string]string{
-	"Accepted":               "position sagaId dryRun copies turn underWay resize",
+	"Accepted":               "position sagaId dryRun copies turn underWay resize cancelled",
 	"Alarm":                  "id kind handle node name status since text link",
 	"AsOf":                   "answeredBy position cursor asOf lag copy",
 	"Attempt":                "run handle eventIds conversation sender number epoch node began stepCount outcome took error usage",
@@ -22,6 +22,8 @@ var openFields = map[string]string{
 	"CallConnection":         "asOf edges pageInfo totalCount",
 	"CallEdge":               "cursor node",
 	"Caller":                 "name role seats",
+	"CancelledCall":          "handle tool arguments outcome",
+	"CancelledWork":          "calls incomplete",
 	"Completion":             "handle workKey eventIds epoch node at outcome skipped attempts reply replyBytes why erased",
 	"Conversation":           "key turns people began ended asked",
 	"ConversationConnection": "asOf edges pageInfo totalCount",

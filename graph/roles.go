@@ -87,6 +87,7 @@ var needs = map[string]TokenRole{
 	"resizeLog":         RoleAdmin,
 	"leadLogServer":     RoleOperate,
 	"stopConversation":  RoleOperate,
+	"cancelWork":        RoleOperate,
 
 	"takeConversation":    RoleOperate,
 	"returnConversation":  RoleOperate,

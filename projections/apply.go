@@ -101,6 +101,8 @@ func applyFleetEvent(rows Rows, r events.Recorded) error {
 		return block(rows, r, e)
 	case events.SenderUnblocked:
 		return rows.Delete(keyBlocks + e.Digest)
+	case events.ChainCancelled:
+		return cancelChain(rows, e)
 	case events.TriggerSkipped:
 		return skip(rows, r, e)
 	case events.EstateAnchored, events.ObjectsCollected, events.IntegrationJudged:

@@ -43,7 +43,16 @@ func CalledOff(j Record) bool {
 	return j.End == events.JobCancelled && (strings.HasPrefix(j.Failure, stoppedLead) || strings.HasPrefix(j.Failure, NotStartedReply))
 }
 
-// CancelledByOperator reports whether the verb Cancel has ended j.
+// WhyCancelled words the end of work that an operator has cancelled.
+func WhyCancelled(by, reason string) string {
+	if reason == "" {
+		return cancelledBy + by
+	}
+
+	return cancelledBy + by + ": " + reason
+}
+
+// CancelledByOperator reports whether the verb Cancel, or the cancellation of its chain, has ended j.
 func CancelledByOperator(j Record) bool {
 	return j.End == events.JobCancelled && strings.HasPrefix(j.Failure, cancelledBy)
 }

@@ -201,12 +201,8 @@ func cancel(j Record, d Decision, inFlight bool, now time.Time) (Record, bool, e
 	case j.State == events.JobResuming && inFlight:
 		return j, false, errcode.New(errcode.TurnRunning, "the agent is resuming from %s; end that turn with `tenure seat stop %s`", j.ID(), j.Handle)
 	}
-	why := cancelledBy + d.By
-	if d.Reason != "" {
-		why += ": " + d.Reason
-	}
 	j.By = cmp.Or(j.By, d.By)
-	return End(j, events.JobCancelled, why, now), true, nil
+	return End(j, events.JobCancelled, WhyCancelled(d.By, d.Reason), now), true, nil
 }
 
 // AnsweredBy reports whether the mail at seq, written by a human role, can answer j.

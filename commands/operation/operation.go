@@ -48,7 +48,7 @@ type (
 		Handle   string
 		StopTurn bool
 	}
-	// StopConversation ends the turn that runs in one conversation of the seat.
+	// StopConversation ends the open work of one conversation of the seat.
 	StopConversation struct{ Handle, Conversation string }
 	// ResumeSeat ends a pause.
 	ResumeSeat struct{ Handle string }

@@ -24,7 +24,22 @@ type Accepted struct {
 	UnderWay []UnderWay `json:"underWay,omitempty"`
 	// Resize is the step that resizeLog took.
 	Resize *Resizing `json:"resize,omitempty"`
+	// Cancelled is what the work had done that cancelWork has ended.
+	Cancelled *CancelledWork `json:"cancelled,omitempty"`
 }
+
+// CancelledWork lists the calls that cancelled work had made.
+type CancelledWork struct {
+	Calls []struct {
+		Handle    string  `json:"handle"`
+		Tool      string  `json:"tool"`
+		Arguments *string `json:"arguments"`
+		Outcome   string  `json:"outcome"`
+	} `json:"calls"`
+	Incomplete bool `json:"incomplete"`
+}
+
+const cancelledFields = " cancelled { calls { handle tool arguments outcome } incomplete }"
 
 // Resizing is a step towards another number of servers.
 type Resizing struct {
@@ -60,13 +75,15 @@ var argumentTypes = map[string]string{
 	"now": "Boolean", "stopTurn": "Boolean", "dryRun": "Boolean", "reason": "String!",
 	"name": "String!", "pinned": "Boolean", "summary": "String", "body": "String!", "text": "String!", "launch": "Int",
 	"kind": "String!", "op": "String", "from": "ID", "fromLog": "Boolean", "conversation": "String!", "changes": "String!",
-	"for": "String", "keepAgent": "Boolean", "servers": "Int!",
+	"for": "String", "keepAgent": "Boolean", "servers": "Int!", "eventId": "ID!",
 }
 
 // DryRun says what a command would do.
 type DryRun struct {
 	Would string `json:"would"`
 	AsOf  AsOf   `json:"asOf"`
+
+	Cancelled *CancelledWork `json:"-"` // as in Accepted
 }
 
 type done struct {
@@ -85,6 +102,8 @@ func (cl *Client) Operate(ctx context.Context, act string, arguments map[string]
 		fields += " copies"
 	case "stopConversation":
 		fields, twice = fields+" turn { "+PausedTurnFields+" }", "which would end the conversation's next turn"
+	case "cancelWork":
+		fields += cancelledFields
 	case "resizeLog":
 		fields += " resize { done waits step }"
 	case "takeConversation":
@@ -108,7 +127,11 @@ func (cl *Client) Operate(ctx context.Context, act string, arguments map[string]
 func (cl *Client) Would(ctx context.Context, act string, arguments map[string]any) (DryRun, error) {
 	arguments = maps.Clone(arguments)
 	arguments["dryRun"] = true
-	got, err := cl.operate(ctx, act, arguments, "dryRun { would "+AsOfFields+" }")
+	fields := "dryRun { would " + AsOfFields + " }"
+	if act == "cancelWork" {
+		fields += cancelledFields
+	}
+	got, err := cl.operate(ctx, act, arguments, fields)
 	switch {
 	case got.Typename == "Refused":
 		return DryRun{}, fmt.Errorf("would be refused: %w", got.refusal())
@@ -117,6 +140,8 @@ func (cl *Client) Would(ctx context.Context, act string, arguments map[string]an
 	case got.DryRun == nil:
 		return DryRun{}, fmt.Errorf("the node at %s does not say what it would do; it may run another version", cl.Addr())
 	}
+	got.DryRun.Cancelled = got.Cancelled
+
 	return *got.DryRun, nil
 }
 

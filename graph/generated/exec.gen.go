@@ -51,13 +51,14 @@ type DirectiveRoot struct {
 
 type ComplexityRoot struct {
 	Accepted struct {
-		Copies   func(childComplexity int) int
-		DryRun   func(childComplexity int) int
-		Position func(childComplexity int) int
-		Resize   func(childComplexity int) int
-		SagaID   func(childComplexity int) int
-		Turn     func(childComplexity int) int
-		UnderWay func(childComplexity int) int
+		Cancelled func(childComplexity int) int
+		Copies    func(childComplexity int) int
+		DryRun    func(childComplexity int) int
+		Position  func(childComplexity int) int
+		Resize    func(childComplexity int) int
+		SagaID    func(childComplexity int) int
+		Turn      func(childComplexity int) int
+		UnderWay  func(childComplexity int) int
 	}
 
 	Alarm struct {
@@ -218,6 +219,18 @@ type ComplexityRoot struct {
 		Name  func(childComplexity int) int
 		Role  func(childComplexity int) int
 		Seats func(childComplexity int) int
+	}
+
+	CancelledCall struct {
+		Arguments func(childComplexity int) int
+		Handle    func(childComplexity int) int
+		Outcome   func(childComplexity int) int
+		Tool      func(childComplexity int) int
+	}
+
+	CancelledWork struct {
+		Calls      func(childComplexity int) int
+		Incomplete func(childComplexity int) int
 	}
 
 	CheckedTotal struct {
@@ -976,6 +989,7 @@ type ComplexityRoot struct {
 		ApproveJob          func(childComplexity int, id string, reason *string, dryRun *bool) int
 		BlockSender         func(childComplexity int, id string) int
 		CancelJob           func(childComplexity int, id string, reason *string, dryRun *bool) int
+		CancelWork          func(childComplexity int, handle string, eventID string, dryRun *bool, reason string) int
 		ClaimTask           func(childComplexity int, as string, id *string, label *string, op *string) int
 		CordonNode          func(childComplexity int, id string, dryRun *bool, reason string) int
 		DeleteRecord        func(childComplexity int, kind string, id string, op *string, dryRun *bool, reason string) int
@@ -1858,6 +1872,7 @@ type MutationResolver interface {
 	FenceSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error)
 	PauseSeat(ctx context.Context, handle string, stopTurn *bool, dryRun *bool, reason string) (model.OperationResult, error)
 	StopConversation(ctx context.Context, handle string, conversation string, dryRun *bool, reason string) (model.OperationResult, error)
+	CancelWork(ctx context.Context, handle string, eventID string, dryRun *bool, reason string) (model.OperationResult, error)
 	TakeConversation(ctx context.Context, handle string, conversation string, forArg *string, dryRun *bool) (model.OperationResult, error)
 	ReturnConversation(ctx context.Context, handle string, conversation string, dryRun *bool) (model.OperationResult, error)
 	ReplyToConversation(ctx context.Context, handle string, conversation string, text string, keepAgent *bool, id *string, dryRun *bool) (model.OperationResult, error)
@@ -2036,6 +2051,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 	_ = ec
 	switch typeName + "." + field {
 
+	case "Accepted.cancelled":
+		if e.ComplexityRoot.Accepted.Cancelled == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Accepted.Cancelled(childComplexity), true
 	case "Accepted.copies":
 		if e.ComplexityRoot.Accepted.Copies == nil {
 			break
@@ -2732,6 +2753,44 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Caller.Seats(childComplexity), true
+
+	case "CancelledCall.arguments":
+		if e.ComplexityRoot.CancelledCall.Arguments == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CancelledCall.Arguments(childComplexity), true
+	case "CancelledCall.handle":
+		if e.ComplexityRoot.CancelledCall.Handle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CancelledCall.Handle(childComplexity), true
+	case "CancelledCall.outcome":
+		if e.ComplexityRoot.CancelledCall.Outcome == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CancelledCall.Outcome(childComplexity), true
+	case "CancelledCall.tool":
+		if e.ComplexityRoot.CancelledCall.Tool == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CancelledCall.Tool(childComplexity), true
+
+	case "CancelledWork.calls":
+		if e.ComplexityRoot.CancelledWork.Calls == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CancelledWork.Calls(childComplexity), true
+	case "CancelledWork.incomplete":
+		if e.ComplexityRoot.CancelledWork.Incomplete == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CancelledWork.Incomplete(childComplexity), true
 
 	case "CheckedTotal.adds":
 		if e.ComplexityRoot.CheckedTotal.Adds == nil {
@@ -5936,6 +5995,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.CancelJob(childComplexity, args["id"].(string), args["reason"].(*string), args["dryRun"].(*bool)), true
+	case "Mutation.cancelWork":
+		if e.ComplexityRoot.Mutation.CancelWork == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_cancelWork_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.CancelWork(childComplexity, args["handle"].(string), args["eventId"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
 	case "Mutation.claimTask":
 		if e.ComplexityRoot.Mutation.ClaimTask == nil {
 			break
@@ -11223,7 +11293,7 @@ type Mutation {
     "The reason, which the log keeps: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
-  "Ends the turn that runs in one conversation, and pauses nothing: the conversation's next mail starts as usual. Its mail is recorded and not run again. Accepted.turn says what was ended. Refused with NOT_HELD or MOVING."
+  "Ends the turn that runs in one conversation, and pauses nothing: the conversation's next mail starts as usual. Its mail is recorded and not run again. From feature level 7 it cancels the conversation's open work as cancelWork does, also between two turns. Accepted.turn says what was ended. Refused with NOT_HELD or MOVING."
   stopConversation(
     "Handle of the seat."
     handle: ID!
@@ -11231,7 +11301,18 @@ type Mutation {
     conversation: String!
     "Check it and say what it would do, and change nothing."
     dryRun: Boolean = false
-    "The reason, which the holder logs: 1 to 500 bytes without line breaks."
+    "The reason, which the log keeps: 1 to 500 bytes without line breaks."
+    reason: String!
+  ): OperationResult!
+  "Cancels, for good and on every seat, the work that a mail belongs to. Its turns are stopped, its jobs end, its waiting mail gets no turn, and its sender gets the outcome stopped. A call under way finishes. Accepted.cancelled lists the calls that were made. Repeating it changes nothing. Refused with UNKNOWN_SEAT, UNKNOWN_MAIL or NEEDS_UPGRADE."
+  cancelWork(
+    "Handle of the seat that got the mail."
+    handle: ID!
+    "The id of any mail of the work, as for explainTurn. It may still wait."
+    eventId: ID!
+    "Check it and say what it would do, and change nothing."
+    dryRun: Boolean = false
+    "The reason, which the log keeps and the sender can read: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
   "Gives a conversation to a person. The agent then begins no call or post there but a call that a person approves, its running turn is stopped, and mail is kept for the person. Accepted.underWay says what it had begun. Repeating it changes nothing. Refused with UNKNOWN_CONVERSATION, NO_HOLDER, HOLDER_UNAVAILABLE or WRONG_STATE."
@@ -11928,6 +12009,28 @@ type Accepted {
   underWay: [UnderWay!]
   "The step that resizeLog took; null for other operations, and for a dry run."
   resize: ResizeStep
+  "What the work had done that cancelWork has ended, or would end; null for other operations."
+  cancelled: CancelledWork
+}
+
+"What cancelled work had done. Nothing of it is undone."
+type CancelledWork {
+  "Its calls that were not refused, turn by turn. A token that is limited to seats gets only those of its seats."
+  calls: [CancelledCall!]!
+  "Whether calls may be missing, because the work has too many turns or their records are incomplete."
+  incomplete: Boolean!
+}
+
+"A call that cancelled work had made or begun."
+type CancelledCall {
+  "The seat that made it."
+  handle: ID!
+  "The tool's name."
+  tool: String!
+  "As JSON text."
+  arguments: String
+  "made, failed, running or unknown."
+  outcome: String!
 }
 
 "A step towards another number of servers."
@@ -13244,7 +13347,7 @@ type PausedTurn {
   processes: Int
   "How long it ran, until now if it goes on; null when there is none."
   ran: Duration
-  "What is in the way, when the turn has not ended or nothing is known of it."
+  "What is in the way, when the turn has not ended or nothing is known of it. Otherwise stopConversation says here that it has cancelled work."
   detail: String
 }
 
@@ -15210,6 +15313,30 @@ func (ec *executionContext) childFields_Caller(ctx context.Context, field graphq
 		return ec.fieldContext_Caller_seats(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Caller", field.Name)
+}
+
+func (ec *executionContext) childFields_CancelledCall(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "handle":
+		return ec.fieldContext_CancelledCall_handle(ctx, field)
+	case "tool":
+		return ec.fieldContext_CancelledCall_tool(ctx, field)
+	case "arguments":
+		return ec.fieldContext_CancelledCall_arguments(ctx, field)
+	case "outcome":
+		return ec.fieldContext_CancelledCall_outcome(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type CancelledCall", field.Name)
+}
+
+func (ec *executionContext) childFields_CancelledWork(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "calls":
+		return ec.fieldContext_CancelledWork_calls(ctx, field)
+	case "incomplete":
+		return ec.fieldContext_CancelledWork_incomplete(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type CancelledWork", field.Name)
 }
 
 func (ec *executionContext) childFields_CheckedTotal(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -18459,6 +18586,44 @@ func (ec *executionContext) field_Mutation_cancelJob_args(ctx context.Context, r
 		return nil, err
 	}
 	args["dryRun"] = arg2
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_cancelWork_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "reason",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["reason"] = arg3
 	return args, nil
 }
 
@@ -22625,6 +22790,38 @@ func (ec *executionContext) fieldContext_Accepted_resize(_ context.Context, fiel
 	return fc, nil
 }
 
+func (ec *executionContext) _Accepted_cancelled(ctx context.Context, field graphql.CollectedField, obj *model.Accepted) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Accepted_cancelled(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Cancelled, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.CancelledWork) graphql.Marshaler {
+			return ec.marshalOCancelledWork2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCancelledWork(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Accepted_cancelled(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Accepted",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_CancelledWork(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Alarm_id(ctx context.Context, field graphql.CollectedField, obj *model.Alarm) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -25232,6 +25429,153 @@ func (ec *executionContext) _Caller_seats(ctx context.Context, field graphql.Col
 }
 func (ec *executionContext) fieldContext_Caller_seats(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Caller", field, true, true, "ID")
+}
+
+func (ec *executionContext) _CancelledCall_handle(ctx context.Context, field graphql.CollectedField, obj *model.CancelledCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CancelledCall_handle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Handle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CancelledCall_handle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CancelledCall", field, false, false, "ID")
+}
+
+func (ec *executionContext) _CancelledCall_tool(ctx context.Context, field graphql.CollectedField, obj *model.CancelledCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CancelledCall_tool(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tool, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CancelledCall_tool(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CancelledCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _CancelledCall_arguments(ctx context.Context, field graphql.CollectedField, obj *model.CancelledCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CancelledCall_arguments(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Arguments, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_CancelledCall_arguments(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CancelledCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _CancelledCall_outcome(ctx context.Context, field graphql.CollectedField, obj *model.CancelledCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CancelledCall_outcome(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Outcome, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CancelledCall_outcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CancelledCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _CancelledWork_calls(ctx context.Context, field graphql.CollectedField, obj *model.CancelledWork) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CancelledWork_calls(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Calls, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.CancelledCall) graphql.Marshaler {
+			return ec.marshalNCancelledCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCancelledCallᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CancelledWork_calls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "CancelledWork",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_CancelledCall(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _CancelledWork_incomplete(ctx context.Context, field graphql.CollectedField, obj *model.CancelledWork) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CancelledWork_incomplete(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Incomplete, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CancelledWork_incomplete(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CancelledWork", field, false, false, "Boolean")
 }
 
 func (ec *executionContext) _CheckedTotal_counted(ctx context.Context, field graphql.CollectedField, obj *model.CheckedTotal) (ret graphql.Marshaler) {
@@ -38075,6 +38419,50 @@ func (ec *executionContext) fieldContext_Mutation_stopConversation(ctx context.C
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Mutation_stopConversation_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_cancelWork(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_cancelWork(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().CancelWork(ctx, fc.Args["handle"].(string), fc.Args["eventId"].(string), fc.Args["dryRun"].(*bool), fc.Args["reason"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.OperationResult) graphql.Marshaler {
+			return ec.marshalNOperationResult2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐOperationResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_cancelWork(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type OperationResult does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_cancelWork_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -56344,6 +56732,11 @@ func (ec *executionContext) _Accepted(ctx context.Context, sel ast.SelectionSet,
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "cancelled":
+			out.Values[i] = ec._Accepted_cancelled(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -57379,6 +57772,92 @@ func (ec *executionContext) _Caller(ctx context.Context, sel ast.SelectionSet, o
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Caller_seats(ctx, field, obj)
 				})
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var cancelledCallImplementors = []string{"CancelledCall"}
+
+func (ec *executionContext) _CancelledCall(ctx context.Context, sel ast.SelectionSet, obj *model.CancelledCall) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, cancelledCallImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("CancelledCall")
+		case "handle":
+			out.Values[i] = ec._CancelledCall_handle(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "tool":
+			out.Values[i] = ec._CancelledCall_tool(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "arguments":
+			out.Values[i] = ec._CancelledCall_arguments(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "outcome":
+			out.Values[i] = ec._CancelledCall_outcome(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var cancelledWorkImplementors = []string{"CancelledWork"}
+
+func (ec *executionContext) _CancelledWork(ctx context.Context, sel ast.SelectionSet, obj *model.CancelledWork) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, cancelledWorkImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("CancelledWork")
+		case "calls":
+			out.Values[i] = ec._CancelledWork_calls(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "incomplete":
+			out.Values[i] = ec._CancelledWork_incomplete(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -62291,6 +62770,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 		case "stopConversation":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_stopConversation(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "cancelWork":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_cancelWork(ctx, field)
 			})
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
@@ -68411,6 +68897,30 @@ func (ec *executionContext) marshalNCaller2ᚖgithubᚗcomᚋseatᚑtenureᚋten
 	return ec._Caller(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNCancelledCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCancelledCallᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.CancelledCall) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNCancelledCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCancelledCall(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNCancelledCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCancelledCall(ctx context.Context, sel ast.SelectionSet, v *model.CancelledCall) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "CancelledCall!")
+		return graphql.Null
+	}
+	return ec._CancelledCall(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalNCertainty2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCertainty(ctx context.Context, v any) (model.Certainty, error) {
 	var res model.Certainty
 	err := res.UnmarshalGQL(v)
@@ -70991,6 +71501,13 @@ func (ec *executionContext) marshalOCallOutcome2ᚕgithubᚗcomᚋseatᚑtenure�
 	}
 
 	return ret
+}
+
+func (ec *executionContext) marshalOCancelledWork2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCancelledWork(ctx context.Context, sel ast.SelectionSet, v *model.CancelledWork) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._CancelledWork(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalOCompanyRevision2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCompanyRevision(ctx context.Context, sel ast.SelectionSet, v *model.CompanyRevision) graphql.Marshaler {

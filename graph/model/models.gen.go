@@ -39,6 +39,8 @@ type Accepted struct {
 	UnderWay []*UnderWay `json:"underWay"`
 	// The step that resizeLog took; null for other operations, and for a dry run.
 	Resize *ResizeStep `json:"resize"`
+	// What the work had done that cancelWork has ended, or would end; null for other operations.
+	Cancelled *CancelledWork `json:"cancelled"`
 }
 
 func (Accepted) IsOperationResult() {}
@@ -299,6 +301,26 @@ type CallEdge struct {
 	Cursor string `json:"cursor"`
 	// The call.
 	Node *Call `json:"node"`
+}
+
+// A call that cancelled work had made or begun.
+type CancelledCall struct {
+	// The seat that made it.
+	Handle string `json:"handle"`
+	// The tool's name.
+	Tool string `json:"tool"`
+	// As JSON text.
+	Arguments *string `json:"arguments"`
+	// made, failed, running or unknown.
+	Outcome string `json:"outcome"`
+}
+
+// What cancelled work had done. Nothing of it is undone.
+type CancelledWork struct {
+	// Its calls that were not refused, turn by turn. A token that is limited to seats gets only those of its seats.
+	Calls []*CancelledCall `json:"calls"`
+	// Whether calls may be missing, because the work has too many turns or their records are incomplete.
+	Incomplete bool `json:"incomplete"`
 }
 
 // A total of a seat's rules, in its present period.
@@ -1498,7 +1520,7 @@ type PausedTurn struct {
 	Processes *int `json:"processes,omitempty"`
 	// How long it ran, until now if it goes on; null when there is none.
 	Ran *time.Duration `json:"ran,omitempty"`
-	// What is in the way, when the turn has not ended or nothing is known of it.
+	// What is in the way, when the turn has not ended or nothing is known of it. Otherwise stopConversation says here that it has cancelled work.
 	Detail *string `json:"detail,omitempty"`
 }
 

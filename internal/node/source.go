@@ -107,7 +107,7 @@ func (s *viewSource) listen(ctx context.Context, from uint64, past bool) {
 // byPeople reports whether the event records what a person did. A node of any build must act on that.
 func byPeople(e events.Event) bool {
 	switch e.(type) {
-	case events.SeatPaused, events.SeatResumed, events.CompanyApplied, events.NodeRemoved:
+	case events.SeatPaused, events.SeatResumed, events.CompanyApplied, events.NodeRemoved, events.ChainCancelled:
 		return true
 	}
 	return false

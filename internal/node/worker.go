@@ -48,6 +48,7 @@ type workerHooks struct {
 	health    health.Reporter
 	outage    func(handle string) error
 	blocked   func(ctx context.Context, sender string) (bool, error)
+	cancelled func(chain string) (why string, _ error)
 
 	requesters *turn.Requesters
 	// programs are kept between turns. They end with the inboxes, see assembleSeats.
@@ -160,6 +161,9 @@ func (h workerHooks) addTo(w *turn.Worker) {
 	}
 	if h.blocked != nil {
 		w.Blocked = h.blocked
+	}
+	if h.cancelled != nil {
+		w.Cancelled = h.cancelled
 	}
 
 	if h.health != nil {

@@ -237,6 +237,12 @@ func (g *gathering) ordered() batch {
 
 func (g *gathering) full() bool { return g.shut || len(g.msgs) >= lane.MaxBatch }
 
+// fitTogether reports whether mail with such baggage may share a turn. What a turn causes continues only one chain, so a colleague's
+// mail stays with its own: otherwise the cancellation of one request would miss some of its work, or end another's.
+func fitTogether(a, b events.Baggage) bool {
+	return a.Audience() == b.Audience() && (a.Chain == b.Chain || a.Hops+b.Hops == 0)
+}
+
 // take adds the message if it belongs to the batch and fits.
 func (g *gathering) take(ctx context.Context, msg events.Message) bool {
 	mail, err := g.worker.decode(msg)
@@ -254,7 +260,7 @@ func (g *gathering) take(ctx context.Context, msg events.Message) bool {
 	}
 
 	g.bytes += len(mail.Data)
-	if g.bytes > maxBatchBytes || mail.Baggage.Audience() != g.mail.Baggage.Audience() || g.worker.continues(mail) || !g.mayShare(ctx, msg, mail) {
+	if g.bytes > maxBatchBytes || !fitTogether(g.mail.Baggage, mail.Baggage) || g.worker.continues(mail) || !g.mayShare(ctx, msg, mail) {
 		g.shut = true
 		return false
 	}

@@ -46,15 +46,24 @@ func (w *Worker) dropIfBlocked(ctx context.Context, holder commands.Tenure, t tr
 	if err != nil || !blocked {
 		return false, err
 	}
-	alone := []string{m.ID}
-	err = w.Ledger.Complete(ctx, holder, events.TurnCompleted{
-		Handle: m.Handle, EventIDs: alone, WorkKey: WorkKey(alone), Epoch: holder.Epoch, Owner: holder.Owner,
-		Outcome: events.OutcomeStopped, Why: whyBlocked, Origins: originsOf([]trigger{t}), DigestsByID: w.Hooks.Digests.Of(ctx, m),
-		// An erasure finds the mail's files through this.
-		Detail: &events.TurnDetail{Chains: []string{m.ChainAt(t.seq)}, Root: true, Conversation: m.Conversation, Type: m.Type, From: []string{m.Author()}},
-	})
+	err = w.Ledger.Complete(ctx, holder, w.stoppedUnread(ctx, holder, t, whyBlocked))
 	if err != nil && !errors.Is(err, errUnledgered) {
 		return false, err
 	}
 	return true, nil
+}
+
+// stoppedUnread returns the completion of mail that gets no turn.
+func (w *Worker) stoppedUnread(ctx context.Context, holder commands.Tenure, t trigger, why string) events.TurnCompleted {
+	m := t.mail
+	alone := []string{m.ID}
+
+	return events.TurnCompleted{
+		Handle: m.Handle, EventIDs: alone, WorkKey: WorkKey(alone), Epoch: holder.Epoch, Owner: holder.Owner,
+		Outcome: events.OutcomeStopped, Why: why, Origins: originsOf([]trigger{t}), DigestsByID: w.Hooks.Digests.Of(ctx, m),
+		// An erasure finds the mail's files through this.
+		Detail: &events.TurnDetail{
+			Chains: []string{m.ChainAt(t.seq)}, Root: m.Baggage.Hops == 0, Conversation: m.Conversation, Type: m.Type, From: appendNew(nil, m.Author()),
+		},
+	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/seat-tenure/tenure/events/mailid"
 )
 
-// skipCompleted settles the triggers that need no turn: their work is done (K1, K2), they are parked, or a job has
-// taken them. It returns the rest with proceed, if there are any.
+// skipCompleted settles the triggers that need no turn: their work is done (K1, K2), they are parked or cancelled, or a job
+// has taken them. It returns the rest with proceed, if there are any.
 func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, b batch, all []trigger) (todo []trigger, v disposition) {
 	m := in.m
 	seen := b.seen
@@ -26,6 +26,9 @@ func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, b batch, all []
 		return nil, v
 	}
 	if fresh, v = in.skipParked(ctx, fresh, slices.Concat(seen, seqsOf(all))); v != proceed {
+		return nil, v
+	}
+	if fresh, v = in.skipCancelled(ctx, fresh, slices.Concat(seen, seqsOf(all))); v != proceed {
 		return nil, v
 	}
 

@@ -101,6 +101,9 @@ func (a *attempt) completion(o outcome) events.TurnCompleted {
 		}
 	case events.OutcomeStopped:
 		c.Why = runner.ErrStoppedByPerson.Error()
+		if why := a.turn.flight.cancelled.Load(); why != nil {
+			c.Why = *why
+		}
 	case events.OutcomeFailed:
 		c.Why = events.Shorten(a.err.Error(), runner.MaxWhy)
 	}

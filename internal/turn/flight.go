@@ -29,6 +29,11 @@ type flight struct {
 	move         moving
 	done         chan struct{} // closed when the turn is over, and its mail is settled or left
 
+	// A cancellation ends only the agent, and leaves life to the call that is under way.
+	life      context.Context // which end ends
+	endAgent  context.CancelCauseFunc
+	cancelled atomic.Pointer[string] // why; nil until its cancellation is known
+
 	// Set by over, and read after done.
 	took    time.Duration
 	stopped bool  // by a person
@@ -48,6 +53,8 @@ func (g *gate) begin(ctx context.Context, a *attempt) (context.Context, *flight)
 	t := a.turn
 	ctx, end := context.WithCancelCause(ctx)
 	f := &flight{mail: t.mail(), chains: t.chains(), conversation: t.Conversation(), began: t.Began, end: end, done: make(chan struct{})}
+	f.life = ctx
+	ctx, f.endAgent = context.WithCancelCause(ctx)
 	f.program = runner.Clip(a.agent.Runner.Traits().Name, runner.MaxWhy)
 	f.move.possible = a.continues()
 	f.opening.Store(a.due != nil)
@@ -175,9 +182,7 @@ func (x *Inboxes) StopConversation(ctx context.Context, handle string, epoch uin
 	if err != nil {
 		return PauseFound{}, err
 	}
-	b.gate.mu.Lock()
-	found := slices.DeleteFunc(slices.Clone(b.gate.flights), func(f *flight) bool { return f.conversation != conversation })
-	b.gate.mu.Unlock()
+	found := slices.DeleteFunc(b.gate.underWay(), func(f *flight) bool { return f.conversation != conversation })
 	if conversation == "" || len(found) == 0 {
 		return PauseFound{State: FoundNone}, nil
 	}

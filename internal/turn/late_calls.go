@@ -108,7 +108,7 @@ func threadOf(conversation string) string {
 }
 
 // outlive is doRecorded. But if the tenure ends meanwhile, it returns an ErrFenced at once and leaves the call running.
-// Whatever else ends ctx also cancels the call.
+// After a cancellation it waits for the call. Whatever else ends ctx also cancels the call.
 func (c *fencedCalls) outlive(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage) (json.RawMessage, error) {
 	var value json.RawMessage
 	var err error
@@ -124,6 +124,10 @@ func (c *fencedCalls) outlive(ctx context.Context, t tool.Tool, call events.Outs
 	select {
 	case <-f.done:
 	case <-ctx.Done():
+		ctx := c.turn.flight.spareCall(ctx, f, call.Wait.Duration())
+		if c.turn.flight.cancelled.Load() != nil && !f.flying() {
+			break
+		}
 		if lost := c.lost(ctx); lost != nil {
 			c.outliving.left.CompareAndSwap(false, t.Outside)
 			time.AfterFunc(call.Wait.Duration(), func() { f.end(lost) }) // then the next holder goes on

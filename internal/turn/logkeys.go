@@ -29,6 +29,7 @@ const (
 	logMailUnread          = "mail_not_read"
 	logRequesterUnknown    = "requester_unknown"
 	logRequesterUnproved   = "requester_unproved"
+	logMailCancelled       = "mail_cancelled"
 	logMailGone            = "mail_gone"
 	logMailKept            = "mail_purge_postponed"
 	logMailSwapped         = "mail_stream_swapped"

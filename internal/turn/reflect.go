@@ -19,6 +19,7 @@ func (w Worker) Reflecting(agents Agents, tools func(ctx context.Context, handle
 	w.Agents, w.Tools, w.Ledger = agents, tools, unledgered{w.Ledger}
 	w.Takes = func(mailType string) bool { return mailType == events.ReflectionDue }
 	w.Memory, w.Runs, w.Unrecorded, w.Jobs, w.Scope, w.Records = nil, nil, nil, nil, nil, nil
+	w.Cancelled = nil
 	return &w
 }
 

@@ -326,9 +326,17 @@ func (w *Worker) fence(t *Turn) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", runner.ErrFenced, err)
 	}
-	if t.flight != nil && t.flight.halted.Load() {
-		return fmt.Errorf("%w: %w", runner.ErrFenced, runner.ErrStoppedByPerson)
+	if t.flight == nil {
+		return nil
 	}
+
+	switch cancelled, err := w.stopIfCancelled(t.flight); {
+	case cancelled, t.flight.halted.Load():
+		return fmt.Errorf("%w: %w", runner.ErrFenced, runner.ErrStoppedByPerson)
+	case err != nil:
+		return fmt.Errorf("%w: %w", runner.ErrFenced, err)
+	}
+
 	return nil
 }
 

@@ -122,6 +122,8 @@ type Worker struct {
 	Erasures Erasures
 	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
 	Blocked func(ctx context.Context, sender string) (bool, error)
+	// Cancelled, if not nil, returns who has cancelled a chain and why, or "". It is asked before each call, so it must be quick.
+	Cancelled func(chain string) (why string, _ error)
 	// Jobs, if not nil, lets turns suspend, and has the seats' control mail served.
 	Jobs Jobs
 	// Ready, if not nil, is asked before each attempt and launch. After an error the seat starts nothing: until the

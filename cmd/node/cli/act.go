@@ -119,7 +119,7 @@ func (o output) accepted(what string, op client.Accepted) error {
 	for _, place := range op.Copies {
 		rows = append(rows, []string{"copies", display.Text(place)})
 	}
-	return o.table(nil, rows)
+	return o.table(nil, append(rows, cancelledRows(op.Cancelled)...))
 }
 
 // would asks the node what an act would do, and prints it with what the command would do after it.
@@ -129,20 +129,27 @@ func (c *cli) would(cmd *cobra.Command, cl *client.Client, act string, arguments
 	if err != nil {
 		return err
 	}
-	return c.output(cmd).would(strings.Join(append([]string{found.Would}, after...), "; "), found.AsOf)
+	found.Would = strings.Join(append([]string{found.Would}, after...), "; ")
+
+	return c.output(cmd).dryRun(found)
 }
 
 // lookOnly is the reason of a dry run: the API requires one, and keeps it nowhere.
 const lookOnly = "what it would change"
 
 func (o output) would(what string, at asOf) error {
+	return o.dryRun(client.DryRun{Would: what, AsOf: at})
+}
+
+func (o output) dryRun(found client.DryRun) error {
 	if o.format != formatText {
 		return o.json(struct {
-			AsOf  asOf   `json:"asOf"`
-			Would string `json:"would"`
-		}{at, what})
+			AsOf      asOf                  `json:"asOf"`
+			Would     string                `json:"would"`
+			Cancelled *client.CancelledWork `json:"cancelled,omitempty"`
+		}{found.AsOf, found.Would, found.Cancelled})
 	}
-	return o.table(nil, [][]string{{"would", display.Text(what)}})
+	return o.table(nil, append([][]string{{"would", display.Text(found.Would)}}, cancelledRows(found.Cancelled)...))
 }
 
 // validName judges the name of a seat or a node before anybody is asked.

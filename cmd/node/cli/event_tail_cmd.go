@@ -215,7 +215,7 @@ func about(subject string) (text, seat string) {
 		return "node:" + rest[2], ""
 	case rest[0] == "fleet" && rest[1] == "saga" && len(rest) == 4:
 		return rest[3], rest[3]
-	case rest[0] == "fleet" && slices.Contains([]string{"integration", "estate", "erasure", "block", "removal"}, rest[1]) && len(rest) == 3:
+	case rest[0] == "fleet" && slices.Contains([]string{"integration", "estate", "erasure", "block", "cancel", "removal"}, rest[1]) && len(rest) == 3:
 		return rest[1] + ":" + rest[2], ""
 	case (rest[0] == "estate" || rest[0] == "vectors") && len(rest) == 3:
 		return rest[1] + ":" + digests.ReplaceAllString(rest[2], "$1"), ""

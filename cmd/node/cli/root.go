@@ -123,7 +123,7 @@ func (c *cli) rootCommand() *cobra.Command {
 	root.AddCommand(
 		withoutArgs(dev.Command(buildVersion())), runCommand(),
 		c.openCommand(), c.sendCommand(), c.scheduleCommand(), c.slackCommand(), c.fleetCommand(), c.usageCommand(), c.nodeCommand(), c.seatCommand(), c.companyCommand(), c.integrationCommand(), c.dutyCommand(),
-		c.sagaCommand(), c.inboxCommand(), c.mailboxCommand(), c.memoryCommand(), c.turnCommand(), c.callCommand(), c.jobCommand(),
+		c.sagaCommand(), c.inboxCommand(), c.mailboxCommand(), c.memoryCommand(), c.turnCommand(), c.workCommand(), c.callCommand(), c.jobCommand(),
 		c.taskCommand(), c.pageCommand(), c.fileCommand(), c.searchCommand(), c.estateCommand(), c.retentionCommand(),
 		c.eventCommand(), c.auditCommand(), c.archiveCommand(), c.backupCommand(), c.replayCommand(), group(configCommand()), c.mcpCommand(), c.versionCommand(),
 	)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,17 +111,21 @@ func (c *cli) seatCommandOf(verb, short, long, example string, fill func(*seatVe
 	cmd := &cobra.Command{
 		Use: verb + " HANDLE", Short: short, Long: long, Example: example, Args: oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := validName(args[0]); err != nil {
+			handle, all := cmp.Or(args...), len(args) == 0 // only "stop --all" names no seat
+			if err := validName(handle); err != nil && !all {
 				return err
 			}
 			if err := a.check(); err != nil {
 				return err
 			}
-			v := seatVerb{handle: args[0], verb: verb, act: verb + "Seat", arguments: map[string]any{"handle": args[0]}}
+			v := seatVerb{handle: handle, verb: verb, act: verb + "Seat", arguments: map[string]any{"handle": handle}}
 			if fill != nil {
 				if err := fill(&v); err != nil {
 					return err
 				}
+			}
+			if all {
+				return c.stopAll(cmd, &a, v)
 			}
 			return c.seatOperation(cmd, &a, v)
 		},

@@ -1,7 +1,10 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,7 +16,7 @@ import (
 )
 
 func (c *cli) seatStopCommand() *cobra.Command {
-	var drop bool
+	var drop, all bool
 	var conversation string
 	var cmd *cobra.Command
 	cmd = c.seatCommandOf("stop", "end what a seat's agent does, now",
@@ -22,19 +25,25 @@ program is killed within three seconds, with all processes that it started. The 
 the turn is recorded as stopped and is not run again.
 
 The seat stays paused, and its waiting mail is kept, until "tenure seat resume".
---drop-mail drops that mail, too. --conversation ends only the turn of that conversation,
-and pauses nothing, so its next mail starts as usual.
+--drop-mail drops that mail, too. --all stops every seat of the company, and takes no handle.
+
+--conversation pauses nothing, so the conversation's next mail starts as usual. It cancels the
+open work of that conversation on all seats, as "tenure work cancel" does, also while that work
+waits for a job or a colleague. Below feature level 7 it ends only the running turn.
 
 The command says what it ended. Its exit code is 4 if the command cannot tell, or if a
 program of a turn still runs.`,
 		`  tenure seat stop writer
   tenure seat stop writer --drop-mail --reason 'sends the same mail again and again'
   tenure seat resume writer --reason 'repaired'
-  tenure seat stop support --conversation order-17`,
+  tenure seat stop support --conversation order-17
+  tenure seat stop --all --reason 'the bank is down'`,
 		func(v *seatVerb) error {
 			switch {
 			case !cmd.Flags().Changed("conversation"):
 				v.act, v.dropMail, v.arguments["stopTurn"] = "pauseSeat", drop, true
+			case all:
+				return exitcode.Usagef("a conversation belongs to one seat; name that seat in place of --all")
 			case conversation == "": // an unset variable in a script must not stop the whole seat
 				return exitcode.Usagef("--conversation is empty; `tenure inbox ls %s` shows the conversations that run", v.handle)
 			case drop:
@@ -46,10 +55,78 @@ program of a turn still runs.`,
 			return nil
 		}, func(cmd *cobra.Command) {
 			cmd.Flags().BoolVar(&drop, "drop-mail", false, "drop the waiting mail, too")
-			cmd.Flags().StringVar(&conversation, "conversation", "", "end only the turn of this conversation, and pause nothing")
+			cmd.Flags().StringVar(&conversation, "conversation", "", "cancel the work of this conversation, and pause nothing")
+			cmd.Flags().BoolVar(&all, "all", false, "stop every seat")
 		})
+	cmd.Use = "stop (HANDLE | --all)"
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if all && len(args) > 0 {
+			return exitcode.Usagef("--all stops every seat; leave out either --all or the handle")
+		}
+		if all {
+			return nil
+		}
+
+		return oneHandle(cmd, args)
+	}
 	cmd.SuggestFor = []string{"kill", "abort", "cancel", "interrupt", "terminate", "end", "halt"}
 	return unasked(cmd, "stopped by hand") // a person in a hurry need not give a reason
+}
+
+// stopAll stops every seat of the company as v says. It pauses them all before it waits for any turn, and goes on after a failure.
+func (c *cli) stopAll(cmd *cobra.Command, a *act, v seatVerb) error {
+	cl, err := c.client(cmd)
+	if err != nil {
+		return err
+	}
+
+	var handles []string
+	_, _, err = cl.Seats(cmd.Context(), nil, func(page []client.Seat) error {
+		for _, s := range page {
+			if s.State != "REMOVED" {
+				handles = append(handles, s.Handle)
+			}
+		}
+
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	what := "stop and pause " + display.Count(len(handles), "seat")
+	if v.dropMail {
+		what += ", and drop their waiting mail"
+	}
+	if !a.dryRun {
+		if err := c.confirm(cmd, a, what); err != nil {
+			return err
+		}
+	}
+
+	var errs []error
+	paused := map[string]client.Accepted{}
+	for _, handle := range handles {
+		v.handle = handle
+		v.arguments["handle"] = handle
+		if a.dryRun {
+			errs = append(errs, c.seatOperation(cmd, a, v))
+			continue
+		}
+
+		v.arguments["reason"] = a.reason
+		op, err := cl.Operate(cmd.Context(), v.act, v.arguments)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("seat %s may not be stopped: %w", handle, err))
+			continue
+		}
+		paused[handle] = op
+	}
+	for _, v.handle = range slices.Sorted(maps.Keys(paused)) {
+		errs = append(errs, c.paused(cmd, cl, a, v, paused[v.handle]))
+	}
+
+	return errors.Join(errs...)
 }
 
 const stopConversation = "stopConversation"
@@ -61,14 +138,18 @@ func (o output) stoppedConversation(v seatVerb, op client.Accepted) error {
 	}
 	t := pausedTurn(*op.Turn)
 	became := t.became(v.handle)
-	if t.State == "NONE" {
-		became = "none runs in this conversation, so nothing was ended; `tenure inbox ls " + v.handle + "` shows what runs and waits, and `tenure job cancel` ends a sandbox"
+	rows := [][]string{{"accepted", v.verb + " seat " + v.handle}, {"turn", became}}
+	switch settled := t.State != unknownTurn && t.State != "ENDING"; {
+	case settled && t.Detail != nil:
+		rows = append(rows, []string{"work", display.Text(*t.Detail)})
+	case t.State == "NONE":
+		rows[1][1] = "none runs in this conversation, so nothing was ended; `tenure inbox ls " + v.handle + "` shows what runs and waits, and `tenure job cancel` ends a sandbox"
 	}
 	var err error
 	if o.format != formatText {
 		err = o.json(op)
 	} else {
-		err = o.table(nil, [][]string{{"accepted", v.verb + " seat " + v.handle}, {"turn", became}})
+		err = o.table(nil, rows)
 	}
 	if err == nil && (t.State == unknownTurn || t.State == "ENDING") {
 		return &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("something of the turn may still run; `tenure inbox ls %s` shows when it has ended", v.handle)}
@@ -153,9 +234,10 @@ func (o output) paused(v seatVerb, op client.Accepted, t pausedTurn, dropped int
 	if o.format != formatText {
 		return o.json(struct {
 			client.Accepted
+			Seat    string     `json:"seat"`
 			Turn    pausedTurn `json:"turn"`
 			Dropped int        `json:"dropped"`
-		}{op, t, dropped})
+		}{op, v.handle, t, dropped})
 	}
 	rows := [][]string{{"accepted", v.verb + " seat " + v.handle}, {"position", display.Text(op.Position) + " or later"}, {"turn", t.became(v.handle)}}
 	if v.dropMail {

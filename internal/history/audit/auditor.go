@@ -78,7 +78,7 @@ func New(s events.Subjects) *Auditor {
 		report: Report{Violations: []Finding{}, Notes: []Finding{}, TokenDecisions: map[string]int{}},
 		gaps:   map[events.Stream]uint64{}, unruled: map[string]bool{}, approvals: approvals{jobless: map[string]jobless{}},
 		company: revisions{parsed: map[uint64]*company.Company{}, applied: map[events.Incarnation]uint64{}, declared: map[declaration]bool{}},
-		duties:  duties{due: map[declaration]time.Time{}, parked: map[[2]string]aggregates.ParkedMail{}, retiring: map[string]bool{}, erasures: map[string]bool{}, blocks: map[string]bool{}},
+		duties:  duties{due: map[declaration]time.Time{}, parked: map[[2]string]aggregates.ParkedMail{}, retiring: map[string]bool{}, erasures: map[string]bool{}, blocks: map[string]bool{}, cancelled: map[string]bool{}},
 		estate:  estate{snapshots: map[uint64]bool{}, records: map[records.Key]version{}},
 
 		revocations: map[uint64]events.PulseRevoked{},

@@ -17,7 +17,9 @@ type duties struct {
 	retiring map[string]bool // mailboxes that are being deleted
 	erasures map[string]bool // whether each has been completed
 	blocks   map[string]bool // whether each sender is blocked, by digest
-	pass     uint64          // of the object collector
+
+	cancelled map[string]bool // by the token of the chain
+	pass      uint64          // of the object collector
 }
 
 // fired judges a due time: it is a schedule's, and later than the one before. Old records are pruned, so only their
@@ -131,4 +133,12 @@ func (a *Auditor) blockChanged(rec events.Recorded, digest string, blocked bool)
 		a.violation(nobody, RuleBlock, "a %s of %s does not change whether the sender is blocked", events.Name(rec.Event), digest)
 	}
 	a.duties.blocks[digest] = blocked
+}
+
+// cancelled judges a cancellation, which is final.
+func (a *Auditor) cancelled(e events.ChainCancelled) {
+	if a.duties.cancelled[e.Chain] {
+		a.violation(nobody, RuleCancel, "the chain %s was cancelled a second time", e.Chain)
+	}
+	a.duties.cancelled[e.Chain] = true
 }

@@ -55,6 +55,7 @@ var fleetForgeries = []forgery{
 	{audit.RuleErasure, "after its completion", adds(erasureRequest, events.ErasureCompleted{ID: "e1"}, events.ErasureFound{ID: "e1", Mail: []string{"m"}})},
 	{audit.RuleBlock, "sender-blocked of", adds(senderBlocked, senderBlocked)},
 	{audit.RuleBlock, "sender-unblocked of", adds(senderUnblocked)},
+	{audit.RuleCancel, "cancelled a second time", adds(chainCancelled, chainCancelled)},
 	{audit.RuleRecord, "pass 2 of the object collector follows pass 2", adds(events.ObjectsCollected{Pass: 2}, events.ObjectsCollected{Pass: 2})},
 	{audit.RuleRecord, "from generation 2 to 1", adds(events.EstateAnchored{Generation: 2, CreatedAt: "t"}, events.EstateAnchored{Generation: 1, CreatedAt: "t"})},
 	{audit.RuleRecord, "began a second time", adds(events.EstateAnchored{Generation: 1, CreatedAt: "t", From: "node-1"})},

@@ -62,6 +62,8 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 		a.blockChanged(rec, e.Digest, true)
 	case events.SenderUnblocked:
 		a.blockChanged(rec, e.Digest, false)
+	case events.ChainCancelled:
+		a.cancelled(e)
 	case events.EstateAnchored:
 		a.anchored(e)
 	case events.ObjectsCollected:

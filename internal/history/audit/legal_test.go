@@ -137,6 +137,7 @@ var lookalikes = map[string]func(*shop){
 	"a schedule fires after its removal": func(s *shop) { s.revise("name: report", "name: other"); s.add(fired("report", 7), fired("other", 7)) },
 	"a due time is early [clock]":        adds(fired("report", 9)),
 	"parked mail is replayed":            adds(events.MailReplayed{ParkedBody: parkedBody}, events.MailReturned{ParkedBody: parkedBody, MailSeq: 2}),
+	"a chain that is cancelled":          adds(chainCancelled),
 	"a sender who is blocked again":      adds(senderBlocked, senderUnblocked, senderBlocked),
 	"a node is removed twice":            adds(nodeRemoved, nodeRemoved),
 	"an erasure":                         adds(erasureRequest, events.ErasureFound{ID: "e1"}, events.ErasureFound{ID: "e1"}, events.ErasureCompleted{ID: "e1"}),

@@ -47,6 +47,7 @@ const (
 	RuleTaken      Rule = "taken"      // the agent began a call in a conversation that a person had
 	RuleErasure    Rule = "erasure"    // an erasure went on without its request, or after its end
 	RuleBlock      Rule = "block"      // a sender was blocked twice, or unblocked without a block
+	RuleCancel     Rule = "cancel"     // a chain was cancelled twice
 	RuleCall       Rule = "call"       // an attested call names a tenure or a revision that it cannot have had, or contradicts itself
 	RuleArchive    Rule = "archive"    // the archive is damaged or empty, or its seals are out of order
 )

@@ -182,6 +182,7 @@ var erasureRequest = events.ErasureRequested{ID: "e1", Kind: events.EraseSender,
 
 var (
 	senderBlocked   = events.SenderBlocked{Digest: events.RowKey("keyed"), By: "ops"}
+	chainCancelled  = events.ChainCancelled{Chain: events.ChainToken("chain"), By: "ops", Reason: "not wanted"}
 	senderUnblocked = events.SenderUnblocked{Digest: events.RowKey("keyed"), By: "ops"}
 	nodeRemoved     = events.NodeRemoved{Node: "a", By: "ops", Reason: "decommissioned"}
 )

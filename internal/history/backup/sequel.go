@@ -36,6 +36,8 @@ type Sequel struct {
 	Unrepeated []erasure.State
 	// Blocks has the digests of the senders who were blocked or unblocked after the backup. The restore does not repeat that.
 	Blocks map[string]bool
+	// Cancelled has the tokens of the chains that were cancelled after the backup. The restore does not repeat that either.
+	Cancelled map[string]bool
 	// Damages are what is wrong with the archive. The other fields come from the segments that verify.
 	Damages []*archive.Damage
 
@@ -61,7 +63,7 @@ func (c *Call) job() jobRef { return jobRef{c.Handle, c.Approval.Job} }
 // Every chapter of the backup's fleet counts, also those of its restores: none of them can be told to be the real one.
 func (f *File) ReadArchive(ctx context.Context, from *archive.Reader) error {
 	fold := sequelFold{
-		Sequel: Sequel{Blocks: map[string]bool{}},
+		Sequel: Sequel{Blocks: map[string]bool{}, Cancelled: map[string]bool{}},
 		file:   f, attested: map[events.CallRef]bool{}, omitted: map[events.CallRef]bool{}, outcomes: map[events.CallRef]events.CallOutcome{},
 	}
 	_, damages, err := from.PastDamage().Verify(ctx, nil, fold.addSegment)
@@ -132,6 +134,10 @@ func (q *sequelFold) add(r events.Recorded) {
 		q.noteBlock(e.Digest, r.At)
 	case events.SenderUnblocked:
 		q.noteBlock(e.Digest, r.At)
+	case events.ChainCancelled:
+		if r.At.After(q.file.fleetEnd) {
+			q.Cancelled[e.Chain] = true
+		}
 	case events.CallAttested:
 		if recent && !q.attested[e.CallRef] {
 			q.attested[e.CallRef] = true

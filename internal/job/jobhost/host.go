@@ -120,6 +120,8 @@ type tracked struct {
 	resumes bool         // one of them resumes it
 	started []job.Effect // those that are owed, and under way or done
 
+	cancelling bool // see endContinuation
+
 	promised map[string]bool // digests of the parts of writes that may still land
 }
 
@@ -150,7 +152,8 @@ func (h *Host) Up(ctx context.Context, held component.Held) error {
 			return fmt.Errorf("recover %s: %w", j.ID(), err)
 		}
 	}
-	return nil
+
+	return s.endCancelled(ctx)
 }
 
 // Down implements component.Part. Sandboxes keep running (F3), and the next holder does what is still owed.
@@ -243,6 +246,9 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 		if j.ID() != d.ID || j.Kind == "" || job.TraitsOf(j.Kind).Hidden {
 			return j, false, errcode.New(errcode.UnknownJob, "seat %q has no job %.80q; `tenure job ls --all` lists the jobs", handle, d.ID)
 		}
+		if err := s.refuseCancelled(j, d); err != nil {
+			return j, false, err
+		}
 		c := s.Company()
 		if s.InForce != nil {
 			c, d.Revision = s.InForce()
@@ -309,6 +315,9 @@ func (s *seat) update(ctx context.Context, key string, decide func(job.Record) (
 	err = events.RetryOnConflict(maxConflicts, func() error {
 		old := s.get(key)
 		j, changed, err := decide(old)
+		if err == nil && changed && j.Sandbox.Launch > old.Sandbox.Launch {
+			j, err = s.unlessCancelled(j)
+		}
 		if err != nil || !changed {
 			position = 0
 			return err

@@ -44,22 +44,23 @@ type Deps struct {
 	// RepositoryNote returns the note on a seat's repository, if there is one. It may be nil.
 	RepositoryNote func(handle string) *string
 
-	Host     *seat.Host
-	Store    broker.Store
-	Shell    *commands.Shell
-	Views    *badgerstore.Store
-	Copy     func(events.Stream) projections.Copy // what the view of a stream is worth
-	Company  func() (c company.Company, known bool)
-	Lapsed   func(events.Incarnation) bool // that process has certainly lost its presence
-	Unseen   commands.Unseen               // the log clock
-	Retire   func(ctx context.Context, handle string, now bool) (sagas.Retirement, error)
-	Progress seat.Progress    // of a drain
-	Mail     graph.Mailboxes  // what is kept of it
-	Memories *memory.Memories // of the seats that run here
-	Pauses   *turn.Pauses     // of the same
-	Jobs     jobs
-	Now      clock.Source
-	Log      *slog.Logger
+	Host      *seat.Host
+	Store     broker.Store
+	Shell     *commands.Shell
+	Views     *badgerstore.Store
+	Copy      func(events.Stream) projections.Copy // what the view of a stream is worth
+	Company   func() (c company.Company, known bool)
+	Lapsed    func(events.Incarnation) bool // that process has certainly lost its presence
+	Unseen    commands.Unseen               // the log clock
+	Retire    func(ctx context.Context, handle string, now bool) (sagas.Retirement, error)
+	Progress  seat.Progress    // of a drain
+	Mail      graph.Mailboxes  // what is kept of it
+	Memories  *memory.Memories // of the seats that run here
+	Pauses    *turn.Pauses     // of the same
+	Jobs      jobs
+	Canceller canceller
+	Now       clock.Source
+	Log       *slog.Logger
 
 	LogServers *LogServers
 	Inboxes    graph.Inboxes // the mail that waits

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/lib/display"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -49,6 +50,9 @@ func (o *Operator) would(ctx context.Context, op operation.Operation) (string, e
 		}
 		return o.wouldPause(op.Handle, ends+"hold its mail until it is resumed", ends+"pause it anew; it is paused already")
 	case operation.StopConversation:
+		if o.Shell.Level() >= level.Seven {
+			return fmt.Sprintf("%s: cancel the open work of conversation %q on all seats, and pause nothing", op.Handle, op.Conversation), nil
+		}
 		return fmt.Sprintf("%s: end the turn that runs in conversation %q, if there is one, and pause nothing", op.Handle, op.Conversation), nil
 	case operation.ResumeSeat:
 		return o.wouldPause(op.Handle, "change nothing: it is not paused", "run the mail that is held")

@@ -59,6 +59,9 @@ func withoutTexts(e events.Event) events.Event {
 	case events.SeatResumed:
 		hide(&e.Reason)
 		return e
+	case events.ChainCancelled:
+		hide(&e.Reason)
+		return e
 	case events.SeatUnproven:
 		hide(&e.Why)
 		return e

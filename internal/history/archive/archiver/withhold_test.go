@@ -30,7 +30,7 @@ var harmless = strings.Fields(`
 	ParkedBody.Handle PassFinding.Seat RetirementBody.Handle SeatEstablished.Handle SeatPaused.By SeatPaused.Handle
 	SeatProven.Handle SeatResumed.By SeatResumed.Handle SeatUnproven.Handle SenderBlocked.By SenderBlocked.Digest
 	SenderUnblocked.By SenderUnblocked.Digest StreamMarked.CreatedAt StreamMarked.Marker TriggerSkipped.Handle
-	NodeRemoved.By NodeRemoved.Node NodeEnded.Node NodeEnded.Secret NodeFacts.Witness
+	NodeRemoved.By NodeRemoved.Node NodeEnded.Node NodeEnded.Secret NodeFacts.Witness ChainCancelled.By ChainCancelled.Chain
 `)
 
 const customer = "zelda"

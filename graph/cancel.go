@@ -1,0 +1,187 @@
+package graph
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/seat-tenure/tenure/commands/operation"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/mail/explain"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// canceller cancels chains; *cancellation.Canceller does.
+type canceller interface {
+	// Cancel returns the position in FLEET from which the chains are cancelled. Their work may wait at the given seats.
+	Cancel(ctx context.Context, by operation.Act, chains, seats []string) (position uint64, _ error)
+}
+
+// foundWork is what is known of the work that some mail belongs to.
+type foundWork struct {
+	chains []string // none if the mail is not known
+	seats  []string // on which it may be open, the mail's own first
+	done   model.CancelledWork
+}
+
+// CancelWork cancels the work that some mail belongs to.
+func (m mutationResolver) CancelWork(ctx context.Context, handle, eventID string, dryRun *bool, reason string) (model.OperationResult, error) {
+	if err := cmp.Or(token("handle", handle), line("eventId", eventID, events.MaxMailID), line("reason", reason, maxReason)); err != nil {
+		return nil, err
+	}
+	if m.deps.Canceller == nil {
+		return nil, model.Unavailablef("only a running node can cancel work")
+	}
+
+	q, mail := queryResolver(m), explain.MailRef{Handle: handle, ID: eventID}
+
+	return m.carryOut(ctx, asked(reason, dryRun), func(ctx context.Context, by operation.Act) (Done, error) {
+		work, err := q.findWork(ctx, mail)
+		if err == nil && len(work.chains) == 0 { // it may have left the inbox after the view was read
+			work, err = q.findWork(ctx, mail)
+		}
+		if err != nil {
+			return Done{}, err
+		}
+		if len(work.chains) == 0 {
+			unknown := errcode.New(errcode.UnknownMail, "seat %q has no record of that mail; `tenure turn ls %[1]s` and `tenure inbox ls %[1]s` list the ids", handle)
+			return Done{}, cmp.Or[error](q.intake.Addressed(ctx, principalOf(ctx), handle), unknown)
+		}
+
+		position, err := m.deps.Canceller.Cancel(ctx, by, work.chains, work.seats)
+		if err != nil {
+			return Done{}, err
+		}
+		if !by.DryRun { // its turns may have made calls until now
+			now, err := q.findWork(ctx, mail)
+			if work.done.Incomplete = true; err == nil {
+				work.done = now.done
+			}
+		}
+
+		return Done{Position: position, Cancelled: &work.done, Would: fmt.Sprintf("%s: cancel the work of mail %q on all seats", handle, eventID)}, nil
+	})
+}
+
+// findWork reads the records of the work, and the inbox if they do not have the end of the mail's own turn.
+func (q queryResolver) findWork(ctx context.Context, mail explain.MailRef) (work foundWork, err error) {
+	work = foundWork{seats: []string{mail.Handle}, done: model.CancelledWork{Calls: []*model.CancelledCall{}}}
+	g := &gathering{queryResolver: q, seen: map[explain.MailRef]bool{}, hasSteps: q.deps.Records != nil}
+	unread := q.deps.withReading(ctx, func(ctx context.Context, r *reading) {
+		if err = g.work(ctx, mail); err == nil {
+			err = r.read(ctx, func(r projections.Reader) error { return work.addTurns(r, g.facts) })
+		}
+	})
+	if err := cmp.Or(err, unread); err != nil {
+		return work, err
+	}
+
+	if len(g.facts.Turns) > 0 {
+		work.addCalls(ctx, g.facts)
+	}
+	if own := g.asked; own.Completion != nil || own.Parked != nil || own.Kept != nil {
+		return work, nil
+	}
+
+	waiting, err := q.waitingChains(ctx, mail)
+	work.chains = append(work.chains, waiting...)
+
+	return work, err
+}
+
+// addTurns adds the chains of all mail that has shared one of the turns, or has joined one of their jobs.
+func (w *foundWork) addTurns(r projections.Reader, f explain.WorkFacts) error {
+	addCompleted := func(c projections.Completion) {
+		if c.Detail != nil {
+			w.chains = append(w.chains, c.Detail.Chains...)
+		}
+	}
+
+	for _, t := range f.Turns {
+		if open := t.Completion == nil || t.Completion.Next != ""; open && !slices.Contains(w.seats, t.Handle) {
+			w.seats = append(w.seats, t.Handle)
+		}
+
+		switch p := t.Parked; {
+		case t.Completion != nil:
+			addCompleted(*t.Completion)
+		case t.Kept != nil:
+			w.chains = append(w.chains, t.Kept.Baggage.Chain)
+		case p != nil:
+			w.chains = append(w.chains, events.Mail{Handle: p.Handle, ID: p.EventID, Baggage: events.Baggage{Chain: p.Chain}}.ChainAt(p.MailSeq))
+		}
+		for _, a := range t.Attempts {
+			w.chains = append(w.chains, a.Chains...)
+		}
+
+		if t.Job == nil || t.Job.Taking != nil {
+			continue
+		}
+		w.chains = append(w.chains, t.Job.Baggage.Chain)
+		for _, joined := range t.Job.Mail {
+			c, _, err := r.Completion(t.Handle, cmp.Or(joined.EventIDs...))
+			if err != nil {
+				return err
+			}
+			addCompleted(c)
+		}
+	}
+	w.chains = slices.DeleteFunc(w.chains, func(chain string) bool { return chain == "" })
+
+	return nil
+}
+
+// addCalls lists the calls that the caller may see.
+func (w *foundWork) addCalls(ctx context.Context, f explain.WorkFacts) {
+	for _, t := range explain.Explain(f).Turns {
+		for _, a := range t.Attempts {
+			for _, c := range a.Calls {
+				if c.Outcome != string(events.CallRefused) {
+					w.done.Calls = append(w.done.Calls, &model.CancelledCall{Handle: t.Handle, Tool: c.Tool, Arguments: c.Arguments, Outcome: c.Outcome})
+				}
+			}
+		}
+	}
+
+	w.done.Calls = visible(ctx, w.done.Calls, func(c *model.CancelledCall) string { return c.Handle })
+	w.done.Incomplete = f.More || slices.ContainsFunc(f.Turns, func(t explain.TurnFacts) bool { return t.Erased() || t.OnRecord() && !t.Whole() && t.Forgotten })
+}
+
+// waitingChains returns the chain of mail that is in its inbox, with those of the mail that shares its running turn.
+func (q queryResolver) waitingChains(ctx context.Context, mail explain.MailRef) (chains []string, _ error) {
+	var own *inbox.Waiting
+	var running []inbox.Waiting
+	for after, more := uint64(0), true; more; {
+		page, cursor, further, _, err := q.deps.Inboxes.Waiting(ctx, mail.Handle, after, maxWaiting)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, w := range page {
+			after = w.Message.Seq
+			if own == nil && w.Unreadable == nil && w.Mail.ID == mail.ID {
+				own = &w
+			}
+			if w.Open.Running {
+				running = append(running, w)
+			}
+		}
+		more = further && len(page) > 0 && (own == nil || after < cursor.Read)
+	}
+	if own == nil {
+		return nil, nil
+	}
+
+	chains = []string{own.Mail.ChainAt(own.Message.Seq)}
+	for _, w := range running { // a conversation has one turn at a time
+		if own.Open.Running && w.Mail.Conversation != "" && w.Mail.Conversation == own.Mail.Conversation {
+			chains = append(chains, w.Mail.ChainAt(w.Message.Seq))
+		}
+	}
+
+	return chains, nil
+}

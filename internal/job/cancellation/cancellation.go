@@ -1,0 +1,267 @@
+// Package cancellation ends all work that one request has caused, on every seat (docs/design/turns.md).
+//
+// One event in FLEET cancels a chain for good. Holders ask Why before a turn, a call or a launch, so nothing else is needed to keep
+// the work from going on. The rest of this package makes it end soon: Run stops what is under way on this node, and Cancel has
+// the mail completed that would otherwise wait for its seat.
+package cancellation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/badgerstore"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/commands/operation"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/broker/peer"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
+	"github.com/seat-tenure/tenure/internal/turn"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+const (
+	// askTimeout bounds a question to the log's leader, which stands in for a view that cannot be read.
+	askTimeout = 5 * time.Second
+	// landingTimeout is how long jobs wait for the stopped turns. A turn that takes longer is waited for in the next sweep.
+	landingTimeout = 3 * time.Second
+	// settleTimeout bounds a sweep, and how long Cancel waits for the seats.
+	settleTimeout = 8 * time.Second
+	sweepAgain    = time.Second
+	waitingPage   = 100
+)
+
+// Deps are what a Canceller works with.
+type Deps struct {
+	Self    events.Incarnation
+	Bus     peer.Bus
+	Shell   *commands.Shell
+	Views   *badgerstore.Store
+	Jobs    *jobhost.Host
+	Inboxes func() *turn.Inboxes // they are made later
+	Mail    *inbox.Reader
+	// Holder returns the node that holds a seat, or "".
+	Holder func(ctx context.Context, seat string) (node string, epoch uint64, _ error)
+	// Borrow calls work on the lease of a seat that no node holds, with the shell that owns the lease.
+	Borrow func(ctx context.Context, seat string, work func(context.Context, *commands.Shell, commands.Tenure) error) error
+	Log    *slog.Logger
+}
+
+// A Canceller is one node's side of cancellations. It is safe for concurrent use.
+type Canceller struct {
+	Deps
+	heard sync.Map      // why, by the token of the chain; the view may not have these yet
+	news  chan struct{} // one slot
+}
+
+// New returns a Canceller. Call Serve before the bus runs.
+func New(d Deps) *Canceller { return &Canceller{Deps: d, news: make(chan struct{}, 1)} }
+
+// Observe is told of the events that the node reads. It does not block.
+func (c *Canceller) Observe(event events.Event) {
+	e, is := event.(events.ChainCancelled)
+	if !is {
+		return
+	}
+	if _, again := c.heard.LoadOrStore(e.Chain, job.WhyCancelled(e.By, e.Reason)); again {
+		return
+	}
+
+	select {
+	case c.news <- struct{}{}:
+	default:
+	}
+}
+
+// Why implements turn.Worker.Cancelled.
+func (c *Canceller) Why(chain string) (why string, _ error) {
+	token := events.ChainToken(chain)
+	if why, heard := c.heard.Load(token); heard {
+		return why.(string), nil
+	}
+
+	unread := c.Views.View(func(v projections.View) error {
+		row, cancelled, err := v.Cancellation(token)
+		if cancelled {
+			why = job.WhyCancelled(row.By, row.Reason)
+		}
+
+		return err
+	})
+	if unread == nil {
+		return why, nil
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
+	defer cancel()
+	r, err := c.Shell.Cancellation(ctx, chain)
+	if err != nil {
+		return "", errors.Join(err, unread)
+	}
+	if e, cancelled := r.Event.(events.ChainCancelled); cancelled {
+		why = job.WhyCancelled(e.By, e.Reason)
+	}
+
+	return why, nil
+}
+
+// Run ends this node's part of each chain that is cancelled, until ctx ends. It does nothing between cancellations.
+func (c *Canceller) Run(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-c.news:
+		}
+
+		for err, first := c.sweep(ctx), true; err != nil && retry.Sleep(ctx, sweepAgain); err, first = c.sweep(ctx), false {
+			if first && !errors.Is(err, events.ErrBusy) {
+				c.Log.Warn("cancellation_delayed", "err", err, "do", "nothing: it is retried, and the cancelled work begins no call meanwhile")
+			}
+		}
+	}
+}
+
+// sweep stops the turns of cancelled chains, and then ends their jobs, since a turn may suspend at just that moment.
+func (c *Canceller) sweep(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	landing, stop := context.WithTimeout(ctx, landingTimeout)
+	defer stop()
+
+	return errors.Join(c.Inboxes().StopCancelled(landing), c.Jobs.EndCancelled(ctx))
+}
+
+// record cancels the chains, and returns the position of the newest of their events.
+func (c *Canceller) record(ctx context.Context, by operation.Act, chains []string) (position uint64, _ error) {
+	for _, chain := range slices.Compact(slices.Sorted(slices.Values(chains))) {
+		r, err := c.Shell.CancelChain(ctx, chain, by.Reason, by.Actor)
+		if err != nil && position > 0 {
+			err = errors.Join(events.ErrUnknown, err) // a part is done
+		}
+		if err != nil {
+			return 0, err
+		}
+		c.Observe(r.Event)
+		position = max(position, r.Seq)
+	}
+
+	return position, nil
+}
+
+// Cancel cancels the chains, and returns the position in FLEET from which that holds. It waits briefly until their work has ended
+// on the given seats. Where that fails, the work ends when the seat comes to it.
+func (c *Canceller) Cancel(ctx context.Context, by operation.Act, chains, seats []string) (position uint64, _ error) {
+	if err := c.Shell.Require(ctx, level.Seven, "cancelling work"); err != nil || by.DryRun {
+		return 0, err
+	}
+
+	position, err := c.record(ctx, by, chains)
+	if err != nil {
+		return 0, err
+	}
+	c.Log.Info("operator_command", "command", "work-cancel", "actor", by.Actor, "reason", by.Reason, "seat", cmp.Or(seats...))
+
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	var all sync.WaitGroup
+	for _, seat := range seats {
+		all.Go(func() {
+			if err := c.settle(ctx, seat, position); err != nil {
+				c.Log.Warn("cancellation_delayed", "seat", seat, "err", err, "do", "nothing: the seat ends the cancelled work when it comes to it")
+			}
+		})
+	}
+	all.Wait()
+
+	return position, nil
+}
+
+// StopConversation cancels the open work of a conversation on a seat that this node holds at epoch. It returns what became of
+// the running turn, and whether there was any work.
+func (c *Canceller) StopConversation(ctx context.Context, by operation.Act, seat string, epoch uint64, conversation string) (_ turn.PauseFound, cancelled bool, _ error) {
+	found, err := c.Inboxes().CancelConversation(ctx, seat, epoch, conversation, func(running []string) error {
+		position, err := c.record(ctx, by, append(running, c.Jobs.OpenChains(seat, conversation)...))
+		if cancelled = position > 0; cancelled {
+			_ = c.sweep(ctx) // Run insists
+		}
+
+		return err
+	})
+
+	return found, cancelled, err
+}
+
+type settleArgs struct {
+	Seat     string `json:"seat"`
+	Epoch    uint64 `json:"epoch"`
+	Position uint64 `json:"position"` // of the cancellation in FLEET
+}
+
+// Serve answers other nodes.
+func (c *Canceller) Serve() { c.onHolder().Serve() }
+
+func (c *Canceller) onHolder() peer.Method[settleArgs, struct{}] {
+	return peer.Method[settleArgs, struct{}]{
+		Name: "cancel-settle", Bus: c.Bus, Self: c.Self,
+		Handle: func(ctx context.Context, a settleArgs) (struct{}, error) { return struct{}{}, c.settleHere(ctx, a) },
+	}
+}
+
+// settle ends the cancelled work of one seat.
+func (c *Canceller) settle(ctx context.Context, seat string, position uint64) error {
+	node, epoch, err := c.Holder(ctx, seat)
+	if err != nil {
+		return err
+	}
+	if node != "" {
+		_, err := c.onHolder().Call(ctx, node, settleArgs{seat, epoch, position})
+		return err
+	}
+
+	return c.Borrow(ctx, seat, func(ctx context.Context, shell *commands.Shell, t commands.Tenure) error {
+		worker := *c.Jobs.Worker
+		worker.Ledger = shell
+		stop := func(msg events.Message) error { return worker.StopWaiting(ctx, t, msg) }
+
+		return errors.Join(c.Jobs.StopUnheld(ctx, shell, t), c.eachWaiting(ctx, seat, stop))
+	})
+}
+
+func (c *Canceller) settleHere(ctx context.Context, a settleArgs) error {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	if err := c.Views.AwaitPosition(ctx, events.StreamFleet, a.Position); err != nil {
+		return err
+	}
+	_ = c.sweep(ctx) // Run insists
+
+	return c.eachWaiting(ctx, a.Seat, func(msg events.Message) error { return c.Inboxes().StopWaiting(ctx, a.Seat, a.Epoch, msg) })
+}
+
+func (c *Canceller) eachWaiting(ctx context.Context, seat string, fn func(events.Message) error) error {
+	for after := uint64(0); ; {
+		page, _, more, _, err := c.Mail.Waiting(ctx, seat, after, waitingPage)
+		if err != nil {
+			return err
+		}
+
+		for _, w := range page {
+			if err := fn(w.Message); err != nil {
+				return err
+			}
+			after = w.Message.Seq
+		}
+		if !more || len(page) == 0 {
+			return nil
+		}
+	}
+}
