@@ -18,6 +18,13 @@ async def clerk(turn: tenure.Turn) -> Any:
     return await turn.call("order", what=turn.events[0].text)
 
 
+async def buyer(turn: tenure.Turn) -> Any:
+    found = await turn.call("ask_all", questions=[{"to": "price", "question": "How much?"}])
+    receipt = await turn.call("pay", eur=found["answers"][0]["reply"])
+    waited = await turn.call("wait", seconds=86400)
+    return [turn.journal, receipt, waited["outcome"]]
+
+
 class TokenTest(unittest.TestCase):
     def test_a_service_demands_a_token(self) -> None:
         for token in (None, "", " \n", [], ["good", ""], [None], b"bytes"):
@@ -40,6 +47,33 @@ class RunTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual((got.reply, got.suspended), (None, True))
         got = await run(clerk, {"outcome": "made"}, resume={"state": "ink"})
         self.assertEqual(got.reply, "ink: made")
+
+    async def test_each_tool_that_waits_suspends(self) -> None:
+        async def agent(turn: tenure.Turn) -> None:
+            await turn.call(str(turn.events[0].text))
+            await turn.call("order")
+
+        for tool in ("ask", "ask_all", "run_sandbox", "wait"):
+            got = await run(agent, tool, tools={"order": 1})
+            self.assertEqual((got.calls, got.suspended), ([(tool, {})], True))
+
+    async def test_with_a_journal_the_function_goes_on(self) -> None:
+        tools = {"ask_all": {"answers": [{"reply": 90}]}, "pay": lambda eur: f"paid {eur}"}
+        got = await run(buyer, journal=True, tools=tools, approve=["pay"])
+        self.assertEqual((got.reply, got.suspended), ([True, "paid 90", "done"], False))
+        self.assertEqual([tool for tool, _ in got.calls], ["ask_all", "pay", "wait"])
+
+        got = await run(buyer, journal=True, tools={**tools, "wait": {"outcome": "answered"}})
+        self.assertEqual(got.reply[2], "answered")
+
+    async def test_with_a_journal_a_denial_or_a_missing_result_raises(self) -> None:
+        def deny(eur: int) -> None:
+            raise tenure.CallError(f"pay was denied: {eur} is too much")
+
+        with self.assertRaisesRegex(tenure.CallError, "90 is too much"):
+            await run(buyer, journal=True, tools={"ask_all": {"answers": [{"reply": 90}]}, "pay": deny}, approve="pay")
+        with self.assertRaisesRegex(tenure.CallError, "ask_all refused: the test has no such tool"):
+            await run(buyer, journal=True)
 
     async def test_a_question_ends_a_models_loop(self) -> None:
         async def model(turn: tenure.Turn) -> str:

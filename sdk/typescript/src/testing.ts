@@ -4,13 +4,16 @@ import type { JsonObject, Spent, TurnLine } from "./data.js";
 import { type Agent, CallError, encode, type Link, maxName, type ResultLine, Turn } from "./turn.js";
 
 const maxStep = 256 << 10; // bytes of a step's value
+const waitingTools = ["ask", "ask_all", "run_sandbox", "wait"];
 
 /** The other keys replace those of the turn line, such as `events`, `before` and `resume`. */
 export interface Options extends Partial<TurnLine> {
   /** Each tool's value, or a function of its arguments, which may be async and may throw CallError. Others are refused. */
   tools?: Record<string, ((args: JsonObject) => unknown) | object | string | number | boolean | null>;
-  /** Tools that suspend the turn, as `ask` and `run_sandbox` do. */
+  /** Tools that suspend the turn, as `ask`, `ask_all`, `run_sandbox` and `wait` do. */
   approve?: string[];
+  /** The role has a journal, so no call suspends: each returns its value from `tools` at once, and `wait` needs none. */
+  journal?: boolean;
   /** The answer to each charge; true unless given. */
   room?: boolean;
   /** The values that an earlier attempt recorded with `turn.step`. */
@@ -35,7 +38,7 @@ export async function run(agent: Agent, data: unknown = null, options: Options =
   const { tools = {}, approve = [], room = true, steps = [], signal = new AbortController().signal, ...fields } = options;
   const event = { id: "mail-1", type: "task_assigned", data: typeof data === "string" ? { text: data } : data, conversation: "test" };
   const line = { type: "turn", seat: "test", agent_id: "test", epoch: 1, work_key: "test", attempt: 1, events: [event], ...fields };
-  const node = new FakeNode({ tools, approve, room, steps, signal });
+  const node = new FakeNode({ tools, approve, journal: fields.journal === true, room, steps, signal });
   const reply = await Turn.finish(agent, new Turn(JSON.stringify(line), node));
   return { ...node.result, reply: sent({ type: "done", reply }).reply };
 }
@@ -44,7 +47,7 @@ function sent<T extends JsonObject>(line: T): T {
   return JSON.parse(encode(line)) as T;
 }
 
-type Settings = Required<Pick<Options, "tools" | "approve" | "room" | "steps" | "signal">>;
+type Settings = Required<Pick<Options, "tools" | "approve" | "journal" | "room" | "steps" | "signal">>;
 
 class FakeNode implements Link {
   readonly result: Result;
@@ -80,7 +83,7 @@ class FakeNode implements Link {
   }
 
   async #call(tool: string, args: JsonObject): Promise<unknown> {
-    const { tools, approve, room } = this.#settings;
+    const { tools, approve, journal, room } = this.#settings;
     const result = this.result;
     if (tool === "charge") {
       result.charges.push(args);
@@ -95,12 +98,14 @@ class FakeNode implements Link {
       throw new CallError(`${tool} refused: this turn is ${result.suspended ? "over" : "over its budget"}`);
     }
     result.calls.push([tool, args]);
-    if (approve.includes(tool)) {
+    if (approve.includes(tool) && !journal) {
       result.suspended = true;
       throw new CallError("approval required: job-1 waits for a person");
     }
     const known = Object.hasOwn(tools, tool);
-    const suspends = tool === "ask" || tool === "run_sandbox";
+    if (tool === "wait" && journal && !known) return { outcome: "done", now: new Date().toISOString() };
+
+    const suspends = waitingTools.includes(tool) && !journal;
     if (!known && !suspends) throw new CallError(`${tool} refused: the test has no such tool; add it to tools`);
     const given = known ? tools[tool] : { id: "job-1" };
     const value: unknown = typeof given === "function" ? await given(args) : given;

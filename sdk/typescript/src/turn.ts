@@ -16,14 +16,14 @@ const cutMark = "\n[cut: the instructions are too long]";
 /** The step whose function is running, also in whatever that function starts. */
 const runningStep = new AsyncLocalStorage<{ turn: Turn; name: string }>();
 
-/** A call was refused or has failed. */
+/** A call was refused or has failed. With a journal, a call that was denied throws it too. */
 export class CallError extends Error {
   override name = "CallError";
 }
 
 /**
- * The turn waits for an approval, an answer or a job, and may make no more calls. Let it pass, or catch it and return
- * the state to resume with.
+ * The turn waits for an approval, an answer, a time or a sandbox, and may make no more calls. Let it pass, or catch it
+ * and return the state to resume with. It is never thrown with a journal.
  */
 export class Suspended extends CallError {
   override name = "Suspended";
@@ -124,7 +124,7 @@ export class Turn {
   /** An idempotency key, which is the same for every attempt at the same mail. */
   readonly work_key: string;
   readonly attempt: number;
-  /** A further attempt gets the recorded answers to the same requests, calls and steps. */
+  /** A further attempt gets the recorded answers to the same requests, calls and steps. No call suspends. */
   readonly journal: boolean;
   readonly now: string | undefined;
   readonly weekday: string | undefined;
@@ -190,7 +190,11 @@ export class Turn {
     }
   }
 
-  /** Calls a tool of the seat, and returns its value, which is not checked against T. Throws CallError, or Error inside a step. */
+  /**
+   * Calls a tool of the seat, and returns its value, which is not checked against T. Throws CallError, or Error inside a step.
+   * With a journal, a call that has to wait cancels the turn. When the result is there, the agent runs again from its start,
+   * and that call returns it.
+   */
   call<T = unknown>(tool: string, args: unknown = {}): Promise<T> {
     // A replayed step skips its calls, so a later equal call would get their result and never be made.
     const step = runningStep.getStore();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { OverBudget, service, type Turn } from "tenure-sdk";
+import { CallError, OverBudget, service, type Turn } from "tenure-sdk";
 import { run } from "tenure-sdk/testing";
 
 async function clerk(turn: Turn): Promise<unknown> {
@@ -24,6 +24,37 @@ test("suspends and resumes", async () => {
   const got = await run(clerk, "ink", { approve: ["order"] });
   assert.deepEqual([got.reply, got.suspended], [null, true]);
   assert.equal((await run(clerk, "made", { resume: { state: "ink" } })).reply, "ink: made");
+});
+
+test("each tool that waits suspends", async () => {
+  for (const tool of ["ask", "ask_all", "run_sandbox", "wait"]) {
+    const got = await run((turn) => turn.call(tool, {}).then(() => turn.call("order")), null, { tools: { order: 1 } });
+    assert.deepEqual([got.calls, got.suspended], [[[tool, {}]], true]);
+  }
+});
+
+async function buyer(turn: Turn): Promise<unknown> {
+  const found = await turn.call<{ answers: { reply: number }[] }>("ask_all", { questions: [{ to: "price", question: "How much?" }] });
+  const receipt = await turn.call("pay", { eur: found.answers[0]?.reply });
+  const waited = await turn.call<{ outcome: string }>("wait", { seconds: 86400 });
+  return [turn.journal, receipt, waited.outcome];
+}
+
+const ask_all = { answers: [{ reply: 90 }] };
+
+test("with a journal the function goes on", async () => {
+  const got = await run(buyer, null, { journal: true, tools: { ask_all, pay: ({ eur }) => `paid ${String(eur)}` }, approve: ["pay"] });
+  assert.deepEqual([got.reply, got.suspended], [[true, "paid 90", "done"], false]);
+  assert.deepEqual(got.calls.map(([tool]) => tool), ["ask_all", "pay", "wait"]);
+
+  const early = await run(buyer, null, { journal: true, tools: { ask_all, pay: "paid", wait: { outcome: "answered" } } });
+  assert.deepEqual(early.reply, [true, "paid", "answered"]);
+});
+
+test("with a journal a denial or a missing result throws", async () => {
+  const pay = () => Promise.reject(new CallError("pay was denied: too much"));
+  await assert.rejects(run(buyer, null, { journal: true, tools: { ask_all, pay }, approve: ["pay"] }), /CallError: pay was denied/);
+  await assert.rejects(run(buyer, null, { journal: true }), /ask_all refused: the test has no such tool/);
 });
 
 test("a question ends a model's loop", async () => {

@@ -25,13 +25,13 @@ _running_step: ContextVar[tuple["Turn | None", str]] = ContextVar("running_step"
 
 
 class CallError(Exception):
-    """A call was refused or has failed."""
+    """A call was refused or has failed. With a journal, a call that was denied raises it too."""
 
 
 class Suspended(CallError):
-    """The turn waits for an approval, an answer or a job, and may make no more calls.
+    """The turn waits for an approval, an answer, a time or a sandbox, and may make no more calls.
 
-    Let it pass, or catch it and return the state to resume with.
+    Let it pass, or catch it and return the state to resume with. It is never raised with a journal.
     """
 
 
@@ -107,7 +107,7 @@ class Turn:
         """An idempotency key, which is the same for every attempt at the same mail."""
         self.attempt: int = raw.get("attempt", 1)
         self.journal: bool = raw.get("journal", False)
-        """A further attempt gets the recorded answers to the same requests, calls and steps."""
+        """A further attempt gets the recorded answers to the same requests, calls and steps. No call suspends."""
         self.now: str | None = raw.get("now")
         self.weekday: str | None = raw.get("weekday")
         self.timezone: str | None = raw.get("timezone")
@@ -134,7 +134,11 @@ class Turn:
         self._listed: Json | None = None
 
     async def call(self, tool: str, /, **args: Any) -> Any:
-        """Call a tool of the seat, and return its value. Raises CallError, or RuntimeError inside a step."""
+        """Call a tool of the seat, and return its value. Raises CallError, or RuntimeError inside a step.
+
+        With a journal, a call that has to wait cancels the agent's task. When the result is there, the agent runs again
+        from its start, and that call returns it.
+        """
         # A replayed step skips its calls, so a later equal call would get their result and never be made.
         turn, step = _running_step.get()
         if turn is self and tool not in ("charge", "list_tools"):

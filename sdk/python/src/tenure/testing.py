@@ -4,6 +4,7 @@ import inspect
 import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
+from datetime import datetime, timezone
 from typing import Any
 
 from ._data import Json
@@ -12,6 +13,7 @@ from ._turn import MAX_NAME, Agent, CallError, Turn, _dumps, encode, finish
 __all__ = ["Result", "run"]
 
 MAX_STEP = 256 << 10  # bytes of a step's value
+WAITING_TOOLS = ("ask", "ask_all", "run_sandbox", "wait")
 
 
 @dataclass
@@ -33,6 +35,7 @@ async def run(
     *,
     tools: Mapping[str, Any] | None = None,
     approve: Collection[str] = (),
+    journal: bool = False,
     room: bool = True,
     steps: Sequence[tuple[str, Any]] = (),
     **fields: Any,
@@ -40,14 +43,18 @@ async def run(
     """Run one turn on mail with that data, or that text, and raise what the agent raises.
 
     `tools` has each tool's value, or a function of its arguments, which may be async and may raise CallError. Other
-    tools are refused. Those in `approve` suspend the turn, as do `ask` and `run_sandbox`. `room` answers each charge.
+    tools are refused. Those in `approve` suspend the turn, as do `ask`, `ask_all`, `run_sandbox` and `wait`.
+    With `journal`, none of them suspends: each returns its value from `tools` at once, and `wait` needs none.
+    `room` answers each charge.
     `steps` has the names and values that an earlier attempt recorded with `turn.step`.
     `fields` replace those of the turn line, such as `events`, `before` and `resume`.
     """
     mail = {"text": data} if isinstance(data, str) else data
     event = {"id": "mail-1", "type": "task_assigned", "data": mail, "conversation": "test"}
     line = {"type": "turn", "seat": "test", "epoch": 1, "work_key": "test", "attempt": 1, "events": [event], **fields}
-    node = _Node(tools or {}, {approve} if isinstance(approve, str) else approve, room, steps)
+    if journal:
+        line["journal"] = True
+    node = _Node(tools or {}, {approve} if isinstance(approve, str) else approve, journal, room, steps)
     reply = await finish(agent, Turn(json.dumps(line), node))
     node.result.reply = _sent({"type": "done", "reply": reply})["reply"]
     return node.result
@@ -59,9 +66,17 @@ def _sent(line: Json) -> Any:
 
 class _Node:
     def __init__(
-        self, tools: Mapping[str, Any], approve: Collection[str], room: bool, steps: Sequence[tuple[str, Any]]
+        self,
+        tools: Mapping[str, Any],
+        approve: Collection[str],
+        journal: bool,
+        room: bool,
+        steps: Sequence[tuple[str, Any]],
     ) -> None:
-        self.tools, self.approve, self.room = tools, approve, room
+        self.tools = tools
+        self.approve = approve
+        self.journal = journal
+        self.room = room
         self.unused = list(steps)
         self.result = Result(steps=list(steps))
 
@@ -80,7 +95,7 @@ class _Node:
         return {**_sent({"type": "result", **answer}), "suspended": self.result.suspended}
 
     async def call(self, tool: str, args: Json) -> Any:
-        result, suspends = self.result, tool in ("ask", "run_sandbox")
+        result = self.result
         if tool == "charge":
             result.charges.append(args)
             return {"room": self.room}
@@ -93,9 +108,13 @@ class _Node:
         if result.suspended or (result.charges and not self.room):
             raise CallError(f"{tool} refused: this turn is {'over' if result.suspended else 'over its budget'}")
         result.calls.append((tool, args))
-        if tool in self.approve:
+        if tool in self.approve and not self.journal:
             result.suspended = True
             raise CallError("approval required: job-1 waits for a person")
+        if tool == "wait" and self.journal and tool not in self.tools:
+            return {"outcome": "done", "now": datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")}
+
+        suspends = tool in WAITING_TOOLS and not self.journal
         if tool not in self.tools and not suspends:
             raise CallError(f"{tool} refused: the test has no such tool; add it to tools")
         value = self.tools.get(tool, {"id": "job-1"})
