@@ -224,7 +224,7 @@ func void(j *job)    { j.Approved, j.Outcome = false, events.JobFailed }
 // neither a rule that catches something nor a reason for having none.
 func TestForgeriesAreCaught(t *testing.T) {
 	caught := map[string]bool{}
-	for _, table := range [][]forgery{fleetForgeries, endingForgeries, pulseForgeries, estateForgeries, workForgeries, approvalForgeries, ruleForgeries, attestationForgeries, copyForgeries} {
+	for _, table := range [][]forgery{fleetForgeries, endingForgeries, pulseForgeries, estateForgeries, workForgeries, approvalForgeries, ruleForgeries, attestationForgeries, copyForgeries, waitForgeries} {
 		for _, f := range table {
 			s := newShop()
 			f.build(s)

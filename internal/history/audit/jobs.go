@@ -25,6 +25,10 @@ type jobFacts struct {
 	conversation  string
 	push          events.JobPush
 	returned      bool // it gave a conversation to a person, who has it no more
+	due           time.Time
+	fired         bool     // it is a timer whose time has come
+	questions     uint64   // the fingerprint of its questions to seats
+	answers       []uint64 // those of their answers; 0 for none
 
 	approved, denied bool
 	void             bool // its approval was taken back before the call
@@ -51,6 +55,15 @@ func factsOf(j job.Record) jobFacts {
 		kind: j.Kind, end: j.End, created: j.Created, tool: j.Tool, call: approval.CallOf(j), requested: approval.RequestOf(j), inline: len(j.Args.Bytes) > 0,
 		launch: j.Sandbox.Launch, round: j.Round, approved: j.Approved, denied: j.Outcome == events.JobDenied, spent: j.Spent,
 		push: j.Push, conversation: j.Conversation, returned: j.Taking != nil && !job.Taken(j),
+		due: j.Due, fired: j.Kind == events.JobTimer && j.Outcome == events.JobDone,
+	}
+	for _, a := range j.Asks {
+		var answer uint64
+		if a.Settled() {
+			answer = valuePrint(0, a.Failed, a.Reply)
+		}
+		f.questions = valuePrint(f.questions, a.To, a.Question)
+		f.answers = append(f.answers, answer)
 	}
 	if j.Kind == events.JobApproval {
 		f.void = !j.Approved && j.Outcome == events.JobFailed
@@ -60,6 +73,12 @@ func factsOf(j job.Record) jobFacts {
 		f.unsent = j.Unsent
 	}
 	return f
+}
+
+// valuePrint returns the fingerprint of a number, a text and a value of a job.
+func valuePrint(n uint64, text string, v events.JobData) uint64 {
+	data, parts := job.Inline(v)
+	return quickprint(n, append([]string{text, string(data)}, parts...)...)
 }
 
 func (f jobFacts) decided() bool { return f.approved || f.denied || f.void }
@@ -86,6 +105,7 @@ func (a *Auditor) job(rec events.Recorded, e job.Record) {
 	if stripped(e) {
 		now.call, now.requested, now.inline, now.launch, now.round = before.call, before.requested, before.inline, before.launch, before.round
 		now.push = before.push
+		now.due, now.questions, now.answers = before.due, before.questions, before.answers
 	}
 
 	h.jobFacts = now
@@ -94,7 +114,10 @@ func (a *Auditor) job(rec events.Recorded, e job.Record) {
 	if e.Taking != nil {
 		a.taking(rec.Seq, e, before.returned)
 	}
-	wrong := cmp.Or(now.contradiction(before), now.redecision(before))
+	wrong := cmp.Or(now.contradiction(before), now.redecision(before), now.rewait(before))
+	if now.fired && (!seen || !before.fired) && e.Since.Before(e.Due) { // later versions may have another node's time
+		wrong = "ended, before its time, the wait of"
+	}
 	if e.Outcome == events.JobMade && !e.Spent {
 		wrong = "made the unapproved call of"
 	}
@@ -124,6 +147,21 @@ func (f jobFacts) contradiction(before jobFacts) string {
 		return "went back to an earlier round of"
 	case f.launch == before.launch && !continuesPush(f.push, before.push):
 		return "changed the recorded push of"
+	}
+
+	return ""
+}
+
+// rewait says how f changes what a timer or a set of questions waits for, or has got.
+func (f jobFacts) rewait(before jobFacts) string {
+	stays := func(was, is uint64) bool { return was == 0 || is == was }
+	switch {
+	case !f.due.Equal(before.due):
+		return "changed the due time of"
+	case f.questions != before.questions:
+		return "changed the questions of"
+	case !slices.EqualFunc(before.answers, f.answers, stays):
+		return "changed an answer of"
 	}
 
 	return ""
