@@ -3,6 +3,7 @@ package graph
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
@@ -19,7 +20,7 @@ import (
 
 // What one explanation reads at most.
 const (
-	maxExplainedTurns = 50
+	maxExplainedTurns = projections.MaxPage
 	maxExplainedBytes = 64 << 20 // of steps; the turn that passes it is still read
 	maxExplainedRows  = 500      // of a seat's newest tenures, parked mail and calls
 )
@@ -35,13 +36,14 @@ func (q queryResolver) ExplainTurn(ctx context.Context, handle, eventID string) 
 		return nil, err
 	}
 	g := &gathering{queryResolver: q, seen: map[explain.MailRef]bool{}, hasSteps: q.deps.Records != nil}
-	if err := g.work(ctx, explain.MailRef{Handle: handle, ID: eventID}); err != nil {
+	g.facts.Asked = explain.MailRef{Handle: handle, ID: eventID}
+	if err := g.work(ctx, g.facts.Asked); err != nil {
 		return nil, err
 	}
 	if len(g.facts.Turns) == 0 {
 		return nil, q.addressed(ctx, handle)
 	}
-	if err := cmp.Or(g.tenures(ctx), g.post(ctx)); err != nil {
+	if err := cmp.Or(g.tenures(ctx), g.running(ctx), g.post(ctx)); err != nil {
 		return nil, err
 	}
 	g.uses(ctx)
@@ -69,18 +71,44 @@ func (g *gathering) uses(ctx context.Context) {
 // unsettled reads what the attempts without final figures have charged. If that fails, their steps make the cost a lower bound.
 func (g *gathering) unsettled(ctx context.Context) {
 	var work []budget.WorkRef
-	for _, t := range g.facts.Turns {
+	var of []*explain.TurnFacts // the turn of each piece of work
+	for i, t := range g.facts.Turns {
+		g.facts.Turns[i].Unsettled = map[string]events.Usage{}
 		for _, key := range t.WorkKeys() {
 			work = append(work, budget.WorkRef{Seat: t.Handle, WorkKey: key})
+			of = append(of, &g.facts.Turns[i])
 		}
 	}
 	if g.deps.Usage == nil {
 		return
 	}
 
-	if statements, err := g.deps.Usage.Statements(ctx, budget.Query{Work: work}); err == nil {
-		g.facts.Unsettled = statements[0].Unsettled
+	statements, _ := g.deps.Usage.Statements(ctx, budget.Query{Work: work})
+	for i, s := range statements {
+		maps.Copy(of[i].Unsettled, s.Unsettled)
 	}
+}
+
+// running marks the turns whose unfinished attempt belongs to a tenure that is known to be alive.
+func (g *gathering) running(ctx context.Context) error {
+	for i, t := range g.facts.Turns {
+		a, unfinished := t.Unfinished()
+		if !unfinished || !g.deps.Ended.IsZero() {
+			continue
+		}
+
+		var seat projections.Seat
+		if err := readingOf(ctx).read(ctx, func(r projections.Reader) (err error) {
+			seat, _, err = r.Seat(t.Handle)
+			return err
+		}); err != nil {
+			return err
+		}
+		h := seat.Holder
+		g.facts.Turns[i].Running = h != nil && h.Epoch == a.Epoch && readingOf(ctx).tenureLiveness(h) == events.Live
+	}
+
+	return nil
 }
 
 // gathering collects the facts of one explanation.
@@ -162,8 +190,8 @@ func (g *gathering) follow(ctx context.Context, m explain.MailRef, sent bool) ([
 		g.seen[explain.MailRef{Handle: m.Handle, ID: id}] = true
 	}
 	all := []explain.TurnFacts{t}
-	for _, lead := range append(t.Sent(), t.Next()) {
-		more, err := g.follow(ctx, lead, lead != t.Next())
+	for _, lead := range t.Leads() {
+		more, err := g.follow(ctx, lead.MailRef, lead.Sent)
 		if err != nil {
 			return nil, err
 		}
@@ -200,8 +228,12 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 			return t, err
 		}
 	}
-	if !t.Whole() {
+	switch {
+	case t.Whole():
+	case g.turns < explain.MaxListed:
 		t.Remembered, t.Forgotten = g.remembered(ctx, t)
+	default: // calls add nothing to the cost, so no holder is asked for them
+		t.Forgotten = true
 	}
 	if t.Completion == nil && g.deps.Jobs != nil {
 		if t.Job, t.Kept, err = g.kept(ctx, m); t.Kept != nil || err != nil {

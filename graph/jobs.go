@@ -80,8 +80,13 @@ func (q queryResolver) JobsBetween(ctx context.Context, since, until *time.Time,
 		}
 		return (kind == nil || strings.EqualFold(string(*kind), string(s.Kind))) &&
 			(len(states) == 0 || slices.ContainsFunc(states, func(state model.JobState) bool { return strings.EqualFold(string(state), string(s.State)) })) &&
-			(to == nil || approval.IsFor(c, s.Record(), *to))
+			(to == nil || isFor(c, s, *to))
 	})
+}
+
+// isFor reports whether a job is addressed to a person. One that waits for a time or for seats is addressed to nobody.
+func isFor(c company.Company, s *job.Summary, person string) bool {
+	return !job.TraitsOf(s.Kind).Unattended && approval.IsFor(c, s.Record(), person)
 }
 
 // JobsForPeople lists the jobs in which a person has to act, newest first.
@@ -90,7 +95,7 @@ func (q queryResolver) JobsForPeople(ctx context.Context, handle *string, first 
 		if s.Taken() {
 			return !s.Taking.WaitingSince.IsZero()
 		}
-		return s.State == events.JobWaiting || s.State == events.JobStuck
+		return job.WaitsForPerson(s.Kind, s.State) || s.State == events.JobStuck
 	})
 }
 
@@ -217,10 +222,20 @@ func (q queryResolver) loadJob(ctx context.Context, r *jobinfo.Reader, j job.Rec
 		Rule:          text(j.Rule), Requester: requesterOf(j.Baggage.Requester), RequestedArgumentsText: text(string(load("requestedArgumentsText", j.Requested))),
 		Queued: j.Queued, Placed: j.Spec != nil && j.Spec.Placement != nil,
 		IssueURL: issueURL(j.Spec, j.Conversation), PullRequestURL: webLink(j.Push.PullRequest), Push: pushOf(j),
-		Ran: ranOf(j, q.deps.present()), Retries: j.Lost, Checkpoint: checkpointOf(j),
+		Ran: ranOf(j, q.deps.present()), Retries: j.Lost, Checkpoint: checkpointOf(j), Due: stamped(j.Due), Questions: []*model.JobQuestion{},
 	}
 	if j.Queued {
 		out.Node = nil // the record has that of the launch before
+	}
+	if job.TraitsOf(j.Kind).Unattended {
+		out.To = nil
+		out.MayDecide = out.MayDecide && j.Kind == events.JobTimer // an answer ends its wait
+	}
+	for _, a := range j.Asks {
+		out.Questions = append(out.Questions, &model.JobQuestion{
+			To: a.To, Question: string(load("questions.question", a.Question)),
+			ReplyText: text(string(load("questions.replyText", a.Reply))), Failed: text(a.Failed),
+		})
 	}
 
 	if role, _ := r.Company.Role(j.Handle); len(role.ApprovalTitles) > 0 {

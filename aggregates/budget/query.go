@@ -18,7 +18,7 @@ type Query struct {
 	Series int
 	// Jobs, if not empty, asks instead for one statement for each of them, which has only Job.
 	Jobs []JobRef
-	// Work, if not empty, asks instead for one statement about all of it, which has only Unsettled.
+	// Work, if not empty, asks instead for one statement for each piece of it, which has only Unsettled.
 	Work []WorkRef
 }
 
@@ -55,11 +55,11 @@ func (l *Ledger) Answer(q Query, caps map[string][]Cap, now time.Time) ([]Statem
 	}
 
 	if len(q.Work) > 0 {
-		runs := map[string]events.Usage{}
-		for _, ref := range q.Work {
-			maps.Copy(runs, l.unsettled[ref].Runs)
+		all := make([]Statement, len(q.Work))
+		for i, ref := range q.Work {
+			all[i].Unsettled = maps.Clone(l.unsettled[ref].Runs)
 		}
-		return []Statement{{Unsettled: runs}}, nil
+		return all, nil
 	}
 
 	at := now

@@ -109,16 +109,21 @@ func TestAnExplanationHasTheChargesOfRunningAndKilledAttempts(t *testing.T) {
 					d.Advance(5 * time.Second)
 					d.graphql(`{explainTurn(handle: "payer", eventId: "m") {cost {usd complete}}}`, fmt.Sprintf(`"usd":%d,"complete":false`, usd))
 				}
+				expectTurn := func(want string) {
+					d.graphql(`{explainTurn(handle: "payer", eventId: "m") {turns {usd outcome}}}`, want)
+				}
 
 				program := chargingProgram{"charge hang"}
 				program.boot(d)
 				mailTo(t, d.Fleet, "payer", "m")
 				expectCost(3)
+				expectTurn(`"usd":3,"outcome":"running"`)
 
 				d.node.twin.Kill()
 				program.boot(d)
 				awaitDone(t, d.Fleet, "payer", "m")
 				expectCost(7)
+				expectTurn(`"usd":7,"outcome":"done"`)
 				if got := d.unreported(); got != 1 {
 					t.Errorf("%d attempts are unreported, want the killed one", got)
 				}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,9 +19,10 @@ import (
 func (c *cli) jobCommand() *cobra.Command {
 	return group(&cobra.Command{
 		Use:   "job",
-		Short: "work that outlives its turn: sandboxes, questions and approvals",
-		Long: `A turn can suspend on a job: a command in a sandbox, a question to a person, or a call that
-needs approval. Whichever node holds the seat when the job finishes resumes the agent.`,
+		Short: "work that outlives its turn: sandboxes, questions, approvals and timers",
+		Long: `A turn can suspend on a job: a command in a sandbox, a question to a person, a call that
+needs approval, a timer, or questions to other seats. Whichever node holds the seat when the
+job finishes resumes the agent.`,
 		Example: "  tenure job ls --for ada\n  tenure job show ID\n  tenure job approve ID",
 	}, append([]*cobra.Command{c.jobListCommand(), c.withSteps(c.jobShowCommand()), c.jobLogsCommand(), c.jobWaitCommand()}, c.jobDecisionCommands()...)...)
 }
@@ -29,18 +31,19 @@ const (
 	jobFields = `id handle kind state queued outcome end why to by decidedAt brief question answer title tool arguments requestedArgumentsText rule result exitCode reply next
   launch placed node owner epoch conversation eventIds created ended`
 	jobMarks = ` marks { kind job text }`
+	jobWaits = ` due questions { to question replyText failed }`
 	jobForge = runFields + ` push { branch startCommit commit publishing pushed } ran retries checkpoint { savedAt skipped continuedFrom }`
-	jobQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` } }`
+	jobQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + jobWaits + ` } }`
 	// jobShowQuery makes the node read the record of turns, so commands that poll do not use it.
-	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + jobForge + ` requester { sender channel user issuer } background { sender senderName message reason totals { used limit text } earlierCalls { at arguments outcome } moreEarlierCalls } } }`
+	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + jobWaits + jobForge + ` requester { sender channel user issuer } background { sender senderName message reason totals { used limit text } earlierCalls { at arguments outcome } moreEarlierCalls } } }`
 	jobsQuery    = `query($handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
   jobs(handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
-    edges { node { ` + jobFields + jobMarks + runFields + ` } } pageInfo { hasNextPage endCursor }
+    edges { node { ` + jobFields + jobMarks + jobWaits + runFields + ` } } pageInfo { hasNextPage endCursor }
   }
 }`
 	jobsBetweenQuery = `query($since: Time, $until: Time, $handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
   jobs: jobsBetween(since: $since, until: $until, handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
-    edges { node { ` + jobFields + jobMarks + runFields + ` } } pageInfo { hasNextPage endCursor }
+    edges { node { ` + jobFields + jobMarks + jobWaits + runFields + ` } } pageInfo { hasNextPage endCursor }
   }
 }`
 )
@@ -68,6 +71,10 @@ func (j apiJob) MarshalJSON() ([]byte, error) { return j.raw, nil }
 // subject says what the job is about.
 func (j apiJob) subject() string {
 	switch {
+	case j.Kind == model.JobKindTimer:
+		return "until " + utc(j.Due)
+	case len(j.Questions) > 0:
+		return describeQuestions(j.Questions)
 	case j.Tool != nil:
 		return *j.Tool + " " + string(j.Arguments)
 	case j.Question != nil && j.State == model.JobStateWaiting:
@@ -97,7 +104,12 @@ func getJob(ctx context.Context, cl *client.Client, id string) (apiJob, error) {
 }
 
 func queryJob(ctx context.Context, cl *client.Client, query, id string) (apiJob, error) {
-	got, unseen, err := askPart[struct{ Job *apiJob }](ctx, cl, query, map[string]any{"id": strings.TrimSpace(id)})
+	type answer struct{ Job *apiJob }
+	variables := map[string]any{"id": strings.TrimSpace(id)}
+	got, unseen, err := askPart[answer](ctx, cl, query, variables)
+	if errors.Is(err, client.ErrTooOld) {
+		got, unseen, err = askPart[answer](ctx, cl, withoutWaits(query), variables)
+	}
 	if err := cmp.Or(err, unseen); err != nil {
 		return apiJob{}, err
 	}
@@ -112,7 +124,7 @@ func (c *cli) jobListCommand() *cobra.Command {
 	var all bool
 	var within period
 	open := []string{"RUNNING", "WAITING", "READY", "RESUMING", "STUCK"}
-	kind := word{words: []string{"SANDBOX", "QUESTION", "APPROVAL", "CONVERSATION"}}
+	kind := word{words: []string{"SANDBOX", "QUESTION", "APPROVAL", "CONVERSATION", "TIMER", "QUESTIONS"}}
 	state := word{words: append(open, "ENDED")}
 	cmd := withoutArgs(&cobra.Command{
 		Use:   "ls",
@@ -121,6 +133,8 @@ func (c *cli) jobListCommand() *cobra.Command {
 jobs of the last seven days. FOR is the person who decides. If it shows -, any operator may
 decide. ABOUT begins with the job's warnings, such as [SAME_CALL_WAITS]; "tenure job show"
 explains them.
+
+A TIMER waits for a time, and QUESTIONS for the answers of other seats. Neither needs a person.
 
 If a job is queued, or its role has sandbox.placement, NODE says where each sandbox runs, or
 why the job waits. A queued job has the state RUNNING.
@@ -175,6 +189,9 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, query string, vari
 	jobs := []apiJob{}
 	for more := true; more; {
 		got, err := ask[struct{ Jobs client.Page[apiJob] }](cmd.Context(), cl, query, variables)
+		if errors.Is(err, client.ErrTooOld) {
+			got, err = ask[struct{ Jobs client.Page[apiJob] }](cmd.Context(), cl, withoutWaits(query), variables)
+		}
 		if err != nil {
 			return err
 		}
@@ -213,7 +230,10 @@ mail, and the agent's reason. Senders choose their own names.
 For a sandbox, "node" is where it runs. A job that is "queued" has no node yet, and "why"
 says what it waits for. A job on an issue has its branch and commits, and is "publishing"
 from the end of its command until its work is in the pull request. "cost", "tokens" and "ran"
-cover all its launches, and "retries" counts those that had to be repeated.`,
+cover all its launches, and "retries" counts those that had to be repeated.
+
+"due" is when a timer fires, or when questions to other seats stop waiting. Each "asked" is one
+of those questions, followed by its reply or by why it has none.`,
 		Example: "  tenure job show ID\n  tenure job show ID -o json | jq -r .result",
 		Args:    oneArg("job id"),
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
@@ -255,6 +275,7 @@ func (o output) job(j apiJob) error {
 
 	addRepository(add, j.Job)
 	addRun(add, j)
+	addWait(add, j.Job)
 	if r := j.Requester; r != nil {
 		add("requester", describeRequester(*r))
 	}

@@ -28,10 +28,12 @@ const (
 func (c *cli) jobDecisionCommands() []*cobra.Command {
 	commands := []*cobra.Command{{
 		Use:   "answer ID TEXT",
-		Short: "answer a job's question",
+		Short: "answer a job's question, or end a timer's wait",
 		Long: `Answers the question of an agent or of its sandbox. TEXT may have 64 KiB; - reads it from
 stdin. If the job is for a person, you need a token with that person's name or a deputy's,
-or an admin token.`,
+or an admin token.
+
+An answer to a timer ends its wait early, and the agent gets TEXT.`,
 		Example: "  tenure job answer ID 'Use the staging database.'\n  cat answer.txt | tenure job answer ID -",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,7 +24,7 @@ const explainTurnQuery = `query($handle: ID!, $id: ID!) {
   explainTurn(handle: $handle, eventId: $id) {
     mail { handle id sender actor source conversation sent text }
     turns {
-      handle eventId outcome why job { id kind tool state outcome to by decidedAt queued }
+      handle eventId parent usd outcome why job { id kind tool state outcome to by decidedAt queued due }
       attempts {
         node epoch movedFrom moveReason began revision version models outcome error diverged ownToolUses
         calls { tool arguments outcome error approved approvedBy requested approval { job by at revision access changed } }
@@ -42,7 +43,9 @@ func (c *cli) turnExplainCommand() *cobra.Command {
 		Short: "who asked, what ran, who approved, what it cost, and where the answer went",
 		Long: `Follows the work that a mail belongs to across seats, jobs and moves, and says what is no
 longer on record. Of work that has not ended, it says what it waits for, and until when.
-With --file, the answer comes from an export and needs no node.`,
+Each turn is indented below the one that caused it, and has its own cost. At most 50 turns
+are listed, and the total covers the others too. With --file, the answer comes from an export
+and needs no node.`,
 		Example: "  tenure turn explain writer order-4711\n  tenure turn explain writer order-4711 --file history.jsonl -o json",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
@@ -67,8 +70,9 @@ func (c *cli) explainTurn(ctx context.Context, cmd *cobra.Command, cl *client.Cl
 	type answer struct{ ExplainTurn *explain.TurnExplanation }
 	variables := map[string]any{"handle": handle, "id": id}
 	got, unseen, err := askPart[answer](ctx, cl, explainTurnQuery, variables)
-	if errors.Is(err, client.ErrTooOld) { // a node without journals
-		got, unseen, err = askPart[answer](ctx, cl, strings.Replace(explainTurnQuery, " diverged", "", 1), variables)
+	if errors.Is(err, client.ErrTooOld) { // a node of the release before journals and timers
+		older := strings.NewReplacer(" diverged", "", " parent usd", "", " due", "").Replace(explainTurnQuery)
+		got, unseen, err = askPart[answer](ctx, cl, older, variables)
 	}
 	if err = cmp.Or(err, unseen); err != nil {
 		return err
@@ -100,19 +104,45 @@ func (c *cli) explainTurn(ctx context.Context, cmd *cobra.Command, cl *client.Cl
 	return out.table(nil, rows)
 }
 
+// maxIndent keeps a long exchange between seats on the screen.
+const maxIndent = 8
+
 func explanationRows(x explain.TurnExplanation) [][]string {
 	rows := [][]string{{"asked", askedBy(x.Mail)}}
 	if x.Mail.Text != nil {
 		rows = append(rows, []string{"mail", quoted(*x.Mail.Text)})
 	}
-	for _, t := range x.Turns {
-		rows = append(rows, turnRows(t)...)
+	for i, depth := range depths(x.Turns) {
+		own := turnRows(x.Turns[i])
+		if usd := x.Turns[i].USD; usd != nil && *usd > 0 && len(x.Turns) > 1 {
+			own = append(own, []string{"  cost", exactDollars(*usd)})
+		}
+		for _, row := range own {
+			rows = append(rows, []string{row[0], strings.Repeat("  ", min(depth, maxIndent)) + row[1]})
+		}
 	}
 	rows = append(rows, []string{"cost", explainedCost(x.Cost)}, []string{"answer", explainedAnswer(x.Answer)})
 	for _, gap := range x.Gaps {
 		rows = append(rows, []string{"unknown", display.Text(gap)})
 	}
 	return rows
+}
+
+// depths returns how far each turn is indented. A seat that goes on with its own work stays where it was.
+func depths(turns []explain.ExplainedTurn) []int {
+	depths := make([]int, len(turns))
+	for i, t := range turns {
+		parent := slices.IndexFunc(turns[:i], func(p explain.ExplainedTurn) bool { return t.Parent != nil && p.EventID == *t.Parent })
+		if parent < 0 {
+			continue
+		}
+		depths[i] = depths[parent]
+		if turns[parent].Handle != t.Handle {
+			depths[i]++
+		}
+	}
+
+	return depths
 }
 
 // quoted shows the beginning of somebody's words, on one line and apart from ours.
@@ -267,10 +297,26 @@ func explainedJob(j explain.ExplainedJob) string {
 		how = append(how, "at "+wallTime(j.DecidedAt))
 	}
 	if j.State != nil && *j.State == string(events.JobWaiting) {
-		how[0] += " for " + display.Text(*cmp.Or(j.To, new("an operator")))
+		how[0] += " " + awaited(j)
 	}
 	return p.String() + ": " + how.String()
 }
+
+// awaited follows the word "waiting".
+func awaited(j explain.ExplainedJob) string {
+	switch kind := events.JobKind(*cmp.Or(j.Kind, new(""))); {
+	case kind == events.JobTimer:
+		return "until " + wallTime(j.Due)
+	case kind == events.JobQuestions && j.Due != nil:
+		return "for the answers, at most until " + wallTime(j.Due)
+	case kind == events.JobQuestions:
+		return "for the answers"
+	}
+
+	return "for " + display.Text(*cmp.Or(j.To, new("an operator")))
+}
+
+func exactDollars(usd float64) string { return "$" + strconv.FormatFloat(usd, 'f', -1, 64) }
 
 func explainedCost(c explain.ExplainedCost) string {
 	var p phrases
@@ -278,7 +324,7 @@ func explainedCost(c explain.ExplainedCost) string {
 		p = append(p, display.Count(uint64(c.Tokens), "token"))
 	}
 	if c.USD > 0 {
-		p = append(p, "$"+strconv.FormatFloat(c.USD, 'f', -1, 64))
+		p = append(p, exactDollars(c.USD))
 	}
 	if c.UnpricedTokens > 0 {
 		p = append(p, fmt.Sprintf("no price for %d of the tokens", c.UnpricedTokens))

@@ -70,6 +70,8 @@ func TestWhoWaitsForAConversation(t *testing.T) {
 		j    job.Record
 		want string
 	}{
+		"a timer":                {job.Record{Handle: "desk", Key: "k", Kind: events.JobTimer, State: events.JobWaiting, Since: epoch}, ""},
+		"questions to seats":     {job.Record{Handle: "desk", Key: "k", Kind: events.JobQuestions, State: events.JobWaiting, Since: epoch}, ""},
 		"too early to approve":   {repeat(now.Add(time.Second)), ""},
 		"just late enough":       {repeat(now), "ada"},
 		"just escalated":         {taking("", now), "ada"},

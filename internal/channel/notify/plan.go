@@ -46,7 +46,7 @@ func waitOf(s *job.Summary) (w Wait, since time.Time, waits bool) {
 	w = Wait{Seat: s.Handle, Job: s.ID(), Launch: s.Launch}
 	t := s.Taking
 	if t == nil {
-		return w, timing.Later(s.Since, s.ApproveAfter), s.State == events.JobWaiting
+		return w, timing.Later(s.Since, s.ApproveAfter), job.WaitsForPerson(s.Kind, s.State)
 	}
 	w.Launch, w.Earlier = t.Newest, len(t.Kept)-1
 	if t.WaitingSince.Equal(s.Created) {
@@ -88,7 +88,7 @@ func Waits(c company.Company, jobs []*job.Summary, now time.Time) map[string][]W
 	waits := map[string][]Wait{}
 	for _, s := range jobs {
 		role, known := c.Role(s.Handle)
-		if s.State != events.JobWaiting || !known || now.Before(s.ApproveAfter) { // a notice offers to approve
+		if !job.WaitsForPerson(s.Kind, s.State) || !known || now.Before(s.ApproveAfter) { // a notice offers to approve
 			continue
 		}
 		w, since, waiting := waitOf(s)

@@ -55,6 +55,20 @@ func TestStates(t *testing.T) {
 	}
 }
 
+func TestATimerNeitherWaitsForAPersonNorHidesAnApproval(t *testing.T) {
+	d := newDesk(t)
+	add := func(key string, kind events.JobKind, in string) {
+		d.open.AddJob(&job.Summary{Handle: "shop", Key: key, Kind: kind, State: events.JobWaiting, Thread: job.Thread{Conversation: in}, Created: at(100)})
+	}
+	add("1", events.JobTimer, "sleeps")
+	add("2", events.JobApproval, "both")
+	add("3", events.JobTimer, "both")
+
+	jobOf := func(s conversation.Status) string { return s.Job }
+	d.want(conversation.Query{State: outcome.Working}, jobOf, "job-1")
+	d.want(conversation.Query{State: outcome.Waiting}, jobOf, "job-2")
+}
+
 func TestWithoutAnIndexNamesAreSearchedInAllCompletions(t *testing.T) {
 	d := newDesk(t)
 	d.index = nil

@@ -105,9 +105,13 @@ func (w *work) status(v View, id ID) (Status, error) {
 		}
 	}
 	slices.SortStableFunc(s.Unanswered, func(a, b Message) int { return a.At.Compare(b.At) })
+	hasOther := slices.ContainsFunc(w.jobs, func(j *job.Summary) bool { return !goesOnByItself(j) })
 	for _, j := range w.jobs {
+		if hasOther && goesOnByItself(j) { // a wait of days must not hide what a person has to decide
+			continue
+		}
 		s.Job = j.ID()
-		s.note(outcome.OfJob(j.State), j.Created)
+		s.note(outcome.OfJob(j.Kind, j.State), j.Created)
 	}
 	if i := slices.IndexFunc(w.jobs, (*job.Summary).Taken); i >= 0 { // whatever else is open waits for the person too
 		s.Job, s.State, s.At = w.jobs[i].ID(), outcome.Waiting, timing.Later(s.At, w.jobs[i].Taking.At)
@@ -130,6 +134,10 @@ func (w *work) status(v View, id ID) (Status, error) {
 	}
 
 	return s, err
+}
+
+func goesOnByItself(j *job.Summary) bool {
+	return j.State == events.JobWaiting && !job.WaitsForPerson(j.Kind, j.State)
 }
 
 // isOfJob reports whether a turn has replied for a job, or waits for that reply, which a view gets after the job has ended.

@@ -36,14 +36,24 @@ func stamped(t time.Time) *time.Time {
 
 // Explain says what the facts tell, and what they do not.
 func Explain(f WorkFacts) TurnExplanation {
-	x := TurnExplanation{Mail: mailOf(f.Turns[0]), Cost: costOf(f), Answer: answerOf(f), Gaps: gapsOf(f)}
-	for i, t := range f.Turns {
-		if i > 0 && t.neverRan() && t.JobID() != "" && t.Kept == nil { // the mail answered a job's question, and the job says so
+	cost, usd := costOf(f)
+	x := TurnExplanation{Mail: mailOf(f.Turns[0]), Cost: cost, Answer: answerOf(f), Gaps: gapsOf(f)}
+	parents := f.parents()
+	from, to := f.listed()
+	for i := from; i < to; i++ {
+		t := f.Turns[i]
+		if i > from && t.neverRan() && t.JobID() != "" && t.Kept == nil { // the mail answered a job's question, and the job says so
 			continue
 		}
-		turn := ExplainedTurn{Handle: t.Handle, EventID: t.ID, Attempts: attemptsOf(f, t), Job: f.job(t.Handle, t.JobID())}
+		turn := ExplainedTurn{Handle: t.Handle, EventID: t.ID, Parent: text(parents[i]), Attempts: attemptsOf(f, t), Job: f.job(t.Handle, t.JobID())}
 		state, why := t.state()
 		turn.Outcome, turn.Why = text(state), text(why)
+		if t.Running {
+			turn.Outcome = new(Running)
+		}
+		if t.OnRecord() || usd[i] > 0 {
+			turn.USD = &usd[i]
+		}
 		x.Turns = append(x.Turns, turn)
 	}
 	markMoves(f, x.Turns)
@@ -114,10 +124,15 @@ func (f WorkFacts) job(handle, id string) *ExplainedJob {
 			if result == "" && j.Approved {
 				result = "approved"
 			}
-			return &ExplainedJob{
-				ID: id, Kind: text(j.Kind), Tool: text(j.Tool), State: text(j.State), Outcome: text(result), To: text(j.To),
-				By: text(j.By), DecidedAt: stamped(j.Decided), Queued: j.Queued,
+			out = &ExplainedJob{
+				ID: id, Kind: text(j.Kind), Tool: text(j.Tool), State: text(j.State), Outcome: text(result),
+				By: text(j.By), DecidedAt: stamped(j.Decided), Queued: j.Queued, Due: stamped(j.Due),
 			}
+			if !job.TraitsOf(j.Kind).Unattended {
+				out.To = text(j.To)
+			}
+
+			return out
 		}
 		if t.Handle != handle || outcome.JobResumedBy(t.ID) != id {
 			continue
@@ -163,52 +178,72 @@ func (f WorkFacts) tenure(handle string, epoch uint64) projections.Tenure {
 	return projections.Tenure{}
 }
 
-func costOf(f WorkFacts) ExplainedCost {
-	var microUSD int64
+// costOf returns the cost of the work, and each turn's part of it in dollars. A run or a job that two turns share counts for the first.
+func costOf(f WorkFacts) (_ ExplainedCost, usd []float64) {
+	var total int64
 	cost := ExplainedCost{Complete: !f.More && !f.beginningLost()}
-	add := func(u events.Usage) {
-		cost.Tokens, cost.UnpricedTokens, microUSD = cost.Tokens+u.Tokens(), cost.UnpricedTokens+u.Unpriced, microUSD+u.MicroUSD
-		cost.Complete = cost.Complete && u.Unreported == 0
-	}
-
-	unsettled := maps.Clone(f.Unsettled) // those that no other record has yet stood for
+	counted := map[string]bool{}
 	for _, t := range f.Turns {
-		ended := 0
-		last, lastIsLost := t.lostEnd()
-		for _, a := range t.Attempts {
-			end, over := a.End()
-			_, charged := f.Unsettled[a.Run]
-			switch {
-			case over:
-				add(end.Usage)
-				delete(unsettled, a.Run)
-				ended++
-			case charged, lastIsLost && a.Began.Equal(last.Began): // counted below
-			default:
-				for _, s := range a.Steps {
-					add(s.Usage)
-				}
-			}
-		}
-		if lastIsLost {
-			ended++
-			if !slices.Contains(slices.Collect(maps.Values(unsettled)), last.Usage) {
-				add(last.Usage)
-			}
-		}
-
-		all := t.neverRan() || ended >= max(1, len(t.Attempts), t.attempted())
+		uses, all := t.uses()
+		uses = append(uses, use{t.JobID(), f.Jobs[t.JobID()].Used})
 		cost.Complete = cost.Complete && all && !f.sandboxUncounted(t)
+
+		var own int64
+		for _, u := range uses {
+			if counted[u.of] {
+				continue
+			}
+			counted[u.of] = u.of != ""
+			cost.Tokens += u.Tokens()
+			cost.UnpricedTokens += u.Unpriced
+			cost.Complete = cost.Complete && u.Unreported == 0
+			own += u.MicroUSD
+		}
+		total += own
+		usd = append(usd, float64(own)/1e6)
+	}
+	cost.USD = float64(total) / 1e6
+
+	return cost, usd
+}
+
+// A use is a part of a cost.
+type use struct {
+	of string // the run or the job, if this is all that it has used
+	events.Usage
+}
+
+// uses returns what the turn's attempts have used, and whether each of them has ended on record.
+func (t TurnFacts) uses() (uses []use, all bool) {
+	unsettled := maps.Clone(t.Unsettled) // those that no other record has yet stood for
+	ended := 0
+	last, lastIsLost := t.lostEnd()
+	for _, a := range t.Attempts {
+		end, over := a.End()
+		_, charged := t.Unsettled[a.Run]
+		switch {
+		case over:
+			uses = append(uses, use{a.Run, end.Usage})
+			delete(unsettled, a.Run)
+			ended++
+		case charged, lastIsLost && a.Began.Equal(last.Began): // counted below
+		default:
+			for _, s := range a.Steps {
+				uses = append(uses, use{Usage: s.Usage})
+			}
+		}
+	}
+	if lastIsLost {
+		ended++
+		if !slices.Contains(slices.Collect(maps.Values(unsettled)), last.Usage) {
+			uses = append(uses, use{Usage: last.Usage})
+		}
+	}
+	for run, used := range unsettled {
+		uses = append(uses, use{run, used})
 	}
 
-	for _, used := range unsettled {
-		add(used)
-	}
-	for _, use := range f.Jobs {
-		add(use.Used)
-	}
-	cost.USD = float64(microUSD) / 1e6
-	return cost
+	return uses, t.neverRan() || ended >= max(1, len(t.Attempts), t.attempted())
 }
 
 // lostEnd returns what the completion says of the last attempt, and whether the steps lack the end of that. A completion that
@@ -259,7 +294,7 @@ func answerOf(f WorkFacts) (a ExplainedAnswer) {
 	for _, t := range f.Turns {
 		if t.Job != nil && t.Handle == last.Handle {
 			a.To = cmp.Or(a.To, text(t.Job.Baggage.ReplyTo))
-			if outcome.OfJob(t.Job.State) == outcome.Failed { // until a person retries it
+			if outcome.OfJob(t.Job.Kind, t.Job.State) == outcome.Failed { // until a person retries it
 				a.Outcome = cmp.Or(a.Outcome, text(outcome.Failed))
 			}
 		}
@@ -284,7 +319,8 @@ func gapsOf(f WorkFacts) []string {
 		}
 	}
 	add(f.beginningLost(), "the turn that began the work is not on record")
-	for _, t := range f.Turns {
+	from, to := f.listed()
+	for _, t := range f.Turns[from:to] {
 		if t.Erased() {
 			add(true, "the work of %s was erased: who asked, its texts, calls and jobs, and where the answer went", t.Handle)
 			continue
@@ -300,6 +336,8 @@ func gapsOf(f WorkFacts) []string {
 		add(slices.ContainsFunc(t.Attempts, lacksVersion), "no version of the program or service is on record for an attempt of %s", t.Handle)
 		add(f.sandboxUncounted(t), "a launch of %s still runs, was lost or has not reported what it spent", t.JobID())
 	}
-	add(f.More, "the work has more turns than are shown")
+	add(f.More, "the work has more turns than are shown or counted")
+	add(!f.More && to-from < len(f.Turns), "the work has more turns than are shown; the cost covers all %d", len(f.Turns))
+
 	return gaps
 }

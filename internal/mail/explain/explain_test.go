@@ -133,7 +133,7 @@ func TestExplain(t *testing.T) {
 				died := attempt(1, `{}`, events.TurnStep{Kind: events.StepAnswer, Usage: used})
 				died.Run = "died"
 				f.Turns[1].Attempts = append([]steps.Attempt{died}, f.Turns[1].Attempts...)
-				f.Unsettled = map[string]events.Usage{"died": {Input: 1000, Unreported: 1}, "left no step": {Input: 30, Unreported: 1}}
+				f.Turns[1].Unsettled = map[string]events.Usage{"died": {Input: 1000, Unreported: 1}, "left no step": {Input: 30, Unreported: 1}}
 			},
 			`tokens:1230 … complete:false`, "",
 		},
@@ -144,7 +144,8 @@ func TestExplain(t *testing.T) {
 				f.Turns[0].Attempts[0].Steps[5].Usage = open
 				f.Turns[1].Attempts = nil
 				f.Turns[1].Completion.Detail.Usage = open
-				f.Unsettled = map[string]events.Usage{"first": open, "second": open}
+				f.Turns[0].Unsettled = map[string]events.Usage{"first": open}
+				f.Turns[1].Unsettled = map[string]events.Usage{"second": open}
 			},
 			`tokens:2000 … complete:false`, "",
 		},

@@ -109,6 +109,9 @@ type ExplainedAnswer struct {
 	Why      *string `json:"why"`
 }
 
+// Running is the outcome of a turn whose attempt is under way.
+const Running = "running"
+
 // What became of the post of an answer.
 const (
 	Posted        = "posted"

@@ -21,11 +21,10 @@ type MailRef struct{ Handle, ID string }
 type WorkFacts struct {
 	Turns   []TurnFacts                     // not empty; the first began the work, as far as that is on record
 	More    bool                            // the work has further turns
+	Asked   MailRef                         // its turn is listed, however late it comes
 	Tenures map[string][]projections.Tenure // the newest of each seat in NeedTenures
 	Post    events.Event                    // the newest step of the post of Last's reply; nil for none
 	Jobs    map[string]JobUse               // what the turns' jobs have used, by their ids
-	// Unsettled has, by run, what the turns' attempts without final figures have charged. Their steps may have less, or be lost.
-	Unsettled map[string]events.Usage
 }
 
 // JobUse is a budget.JobUse.
@@ -44,6 +43,9 @@ type TurnFacts struct {
 	Attempts   []steps.Attempt
 	Job        *job.Record  // that JobID names, or that keeps the mail
 	Kept       *events.Mail // the mail, while Job keeps it for a person
+	Running    bool         // the tenure of its Unfinished attempt is alive
+	// Unsettled has, by run, what its attempts without final figures have charged. Their steps may have less, or be lost.
+	Unsettled map[string]events.Usage
 
 	// These count only unless Whole.
 	Remembered []RememberedCall // the outside calls that the seat remembers, oldest first
@@ -138,6 +140,17 @@ func (t TurnFacts) end() (end events.TurnStep) {
 	return end
 }
 
+// Unfinished returns the newest attempt, and whether neither it nor the turn has an end on record.
+func (t TurnFacts) Unfinished() (_ steps.Attempt, is bool) {
+	if state, _ := t.state(); state != "" || len(t.Attempts) == 0 {
+		return steps.Attempt{}, false
+	}
+	newest := t.Attempts[len(t.Attempts)-1]
+	_, over := newest.End()
+
+	return newest, !over
+}
+
 // Next returns the mail that continues the turn's work on its seat; its ID is "" if there is none.
 func (t TurnFacts) Next() MailRef {
 	next := MailRef{Handle: t.Handle}
@@ -198,25 +211,22 @@ func (t TurnFacts) mail() (_ events.Mail, found bool) {
 	return events.Mail{}, false
 }
 
-// find returns the turn that worked on some mail.
-func (f WorkFacts) find(m MailRef) (_ TurnFacts, found bool) {
-	for _, t := range f.Turns {
-		if t.Handle == m.Handle && (t.ID == m.ID || slices.Contains(t.Mail(), m.ID)) {
-			return t, true
-		}
-	}
-	return TurnFacts{}, false
+// index returns the place of the turn that worked on some mail, or -1.
+func (f WorkFacts) index(m MailRef) int {
+	return slices.IndexFunc(f.Turns, func(t TurnFacts) bool {
+		return t.Handle == m.Handle && (t.ID == m.ID || slices.Contains(t.Mail(), m.ID))
+	})
 }
 
 // Last returns the newest turn that continues the first one.
 func (f WorkFacts) Last() TurnFacts {
 	last := f.Turns[0]
 	for range f.Turns { // a forged history may have a cycle
-		next, found := f.find(last.Next())
-		if !found {
+		next := f.index(last.Next())
+		if next < 0 {
 			break
 		}
-		last = next
+		last = f.Turns[next]
 	}
 	return last
 }

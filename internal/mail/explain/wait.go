@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
@@ -155,6 +156,9 @@ func (f WaitFacts) jobCause() outcome.Cause {
 	j := *f.Job
 	switch j.State {
 	case events.JobWaiting:
+		if job.TraitsOf(j.Kind).Unattended {
+			return f.unattendedCause(j)
+		}
 		c := outcome.Cause{For: outcome.ForPerson, Detail: j.ID() + " waits for " + cmp.Or(j.To, "an operator")}
 		if ends := job.Deadline(j, f.DecideWithin); j.Taking == nil && job.Overdue(j, f.DecideWithin, ends) {
 			c.Until = ends
@@ -179,4 +183,25 @@ func (f WaitFacts) jobCause() outcome.Cause {
 		}
 		return outcome.Cause{For: outcome.ForTurn}
 	}
+}
+
+// unattendedCause returns what a timer waits for, or a job that has asked other seats.
+func (f WaitFacts) unattendedCause(j job.Record) outcome.Cause {
+	switch {
+	case f.Unserved:
+		return f.seatCause()
+	case j.Kind == events.JobTimer:
+		return outcome.Cause{For: outcome.ForJob, Until: j.Due, Detail: j.ID() + " is a timer"}
+	case j.Overdue: // the mail that ends the wait is in the inbox
+		return cmp.Or(f.seatCause(), f.queue())
+	}
+
+	var silent []string
+	for _, a := range j.Asks {
+		if !a.Settled() && !slices.Contains(silent, a.To) {
+			silent = append(silent, a.To)
+		}
+	}
+
+	return outcome.Cause{For: outcome.ForSeat, Until: j.Due, Detail: j.ID() + " waits for " + strings.Join(silent, ", ")}
 }

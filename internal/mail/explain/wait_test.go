@@ -41,6 +41,10 @@ func TestWhatMailWaitsFor(t *testing.T) {
 		return &job.Record{Key: events.RowKey("refund"), Kind: events.JobApproval, State: s, Since: began}
 	}
 
+	unattended := func(kind events.JobKind, overdue bool) *job.Record {
+		return &job.Record{Kind: kind, State: events.JobWaiting, Since: began, Due: soon, Overdue: overdue}
+	}
+
 	for name, c := range map[string]struct {
 		facts facts
 		want  cause
@@ -72,6 +76,10 @@ func TestWhatMailWaitsFor(t *testing.T) {
 		"parked and sent again":    {facts{Parked: &projections.Parked{}, Inbox: inbox(running)}, cause{For: outcome.ForTurn}},
 		"approval":                 {facts{Job: inState(events.JobWaiting)}, cause{For: outcome.ForPerson}},
 		"approval with a limit":    {facts{Job: inState(events.JobWaiting), DecideWithin: time.Minute}, cause{For: outcome.ForPerson, Until: soon}},
+		"timer":                    {facts{Job: unattended(events.JobTimer, false), DecideWithin: time.Second}, cause{For: outcome.ForJob, Until: soon}},
+		"timer without a node":     {facts{Job: unattended(events.JobTimer, false), Unserved: true}, cause{For: outcome.ForNode}},
+		"questions":                {facts{Job: unattended(events.JobQuestions, false)}, cause{For: outcome.ForSeat, Until: soon}},
+		"overdue while paused":     {facts{Job: unattended(events.JobQuestions, true), Seat: pause}, pause},
 		"approved while paused":    {facts{Job: inState(events.JobReady), Seat: pause}, pause},
 		"resume behind a call":     {facts{Job: inState(events.JobResuming), Holder: call}, call},
 		"sandbox":                  {facts{Job: inState(events.JobRunning)}, cause{For: outcome.ForJob}},

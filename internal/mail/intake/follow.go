@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/identity"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/mail/outcome"
@@ -85,7 +86,10 @@ func (in *Intake) result(ctx context.Context, w *work) (_ projections.Completion
 		if err == nil {
 			w.job = j.State
 		}
-		if outcome.OfJob(w.job) == outcome.Failed {
+		if w.job == events.JobWaiting && !job.WaitsForPerson(j.Kind, j.State) { // it goes on by itself
+			w.job = events.JobRunning
+		}
+		if w.job == events.JobStuck {
 			failed.Epoch, failed.Owner, failed.At, failed.Attempts = j.Epoch, j.Owner, j.Since, j.Attempts
 			failed.Why = "the job is stuck until `tenure job retry " + jobID + "`: " + j.Failure
 			return failed, true
@@ -178,7 +182,7 @@ func (in *Intake) await(ctx context.Context, ref Ref, progress func(work)) (proj
 		if c, found := in.result(ctx, &w); found {
 			return c, nil
 		}
-		if ref.UntilPerson && outcome.OfJob(w.job) == outcome.Waiting {
+		if ref.UntilPerson && w.job == events.JobWaiting {
 			return projections.Completion{}, ErrPersonDecides
 		}
 	}

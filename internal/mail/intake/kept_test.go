@@ -123,3 +123,30 @@ func TestOnlyWorkThatHasStalledAsksForTakings(t *testing.T) {
 		t.Errorf("found is %t after %d questions; %v", found, jobs.asked, err)
 	}
 }
+
+// waitingJob has a job of one kind under every id.
+type waitingJob struct {
+	keptMail
+	kind events.JobKind
+}
+
+func (w waitingJob) Get(context.Context, string, string) (events.JobRecorded, error) {
+	return events.JobRecorded{Kind: w.kind, State: events.JobWaiting}, nil
+}
+
+func TestFollowingGoesOnThroughTimersAndQuestionsToSeats(t *testing.T) {
+	for kind, want := range map[events.JobKind]error{
+		events.JobQuestion: intake.ErrPersonDecides, events.JobTimer: context.DeadlineExceeded, events.JobQuestions: context.DeadlineExceeded,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			in, w := newIntake(t)
+			in.Jobs = waitingJob{kind: kind}
+			w.done["m"] = projections.Completion{Handle: "support", EventID: "m", Next: job.FinishedID("job-" + events.RowKey("j"))}
+			ctx, cancel := context.WithTimeout(t.Context(), 4500*time.Millisecond)
+			defer cancel()
+			if _, err := in.Await(ctx, reader, intake.Ref{Handle: "support", ID: "m", Follow: true, UntilPerson: true}); !errors.Is(err, want) {
+				t.Errorf("%s: got %v, want %v", kind, err, want)
+			}
+		})
+	}
+}

@@ -42,8 +42,14 @@ func TestTheStateOfAJob(t *testing.T) {
 	for state, want := range map[events.JobState]outcome.State{
 		events.JobWaiting: outcome.Waiting, events.JobReady: outcome.Queued, events.JobStuck: outcome.Failed, events.JobRunning: outcome.Working,
 	} {
-		if got := outcome.OfJob(state); got != want {
+		if got := outcome.OfJob(events.JobApproval, state); got != want {
 			t.Errorf("work whose job is %s is %s", state, got)
+		}
+		if state == events.JobWaiting {
+			want = outcome.Working
+		}
+		if got := outcome.OfJob(events.JobTimer, state); got != want {
+			t.Errorf("work whose timer is %s is %s", state, got)
 		}
 	}
 	id := job.Record{Key: events.RowKey("a")}.ID()

@@ -73,8 +73,13 @@ func OfAttempt(end events.TurnStep) State { return afterAttempt[end.Outcome] }
 // idleJobs has the states of jobs in which nothing runs. A ready job waits for a turn, for hours if its seat is at a cap.
 var idleJobs = map[events.JobState]State{events.JobWaiting: Waiting, events.JobReady: Queued, events.JobStuck: Failed}
 
-// OfJob returns the state of work whose job is open.
-func OfJob(s events.JobState) State { return cmp.Or(idleJobs[s], Working) }
+// OfJob returns the state of work whose job is open. Work that waits for a time or for seats goes on by itself.
+func OfJob(kind events.JobKind, s events.JobState) State {
+	if s == events.JobWaiting && !job.WaitsForPerson(kind, s) {
+		return Working
+	}
+	return cmp.Or(idleJobs[s], Working)
+}
 
 // JobResumedBy returns the id of the job that the mail with this id resumes, or "".
 func JobResumedBy(mailID string) string {

@@ -22,7 +22,7 @@ type jobs struct {
 
 func newJobs(r prometheus.Registerer) *jobs {
 	j := &jobs{
-		open: prometheus.NewDesc("tenure_jobs", "Open jobs of the seats that this node holds.", []string{"kind", "state"}, nil),
+		open: prometheus.NewDesc("tenure_jobs", "Open jobs of the seats that this node holds. Those of the kinds timer and questions wait for no person.", []string{"kind", "state"}, nil),
 		polls: counters(r, "tenure_sandbox_polls_total", "Polls by the duty sandbox-waiter, by the state that the provider returned.",
 			"state", "running", "exited", "missing", pollFailed),
 	}
@@ -59,7 +59,8 @@ func (j *jobs) Collect(out chan<- prometheus.Metric) {
 			counts[labels{kind, state}]++
 		}
 	}
-	for _, kind := range []events.JobKind{events.JobSandbox, events.JobQuestion, events.JobApproval, events.JobConversation} {
+	kinds := []events.JobKind{events.JobSandbox, events.JobQuestion, events.JobApproval, events.JobConversation, events.JobTimer, events.JobQuestions}
+	for _, kind := range kinds {
 		for _, state := range []events.JobState{events.JobRunning, events.JobWaiting, events.JobReady, events.JobResuming, events.JobStuck} {
 			out <- prometheus.MustNewConstMetric(j.open, prometheus.GaugeValue, counts[labels{kind, state}], string(kind), string(state))
 		}
