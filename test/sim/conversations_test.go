@@ -110,7 +110,13 @@ func (a agent) watchStop(ctx context.Context, d sim.Deed, mail ...runner.Trigger
 	return context.AfterFunc(ctx, func() {
 		w.judge.Interrupted(d)
 		_, asked := w.conversations.interrupted.Load(d.Seat + " " + d.Conversation)
-		if errors.Is(context.Cause(ctx), runner.ErrStoppedByPerson) && !asked && !w.has(sim.Pause, d.Seat) && !w.service.mayStop(d.Seat, mail) {
+		if !errors.Is(context.Cause(ctx), runner.ErrStoppedByPerson) {
+			return
+		}
+
+		w.flush()
+		cancelled := slices.ContainsFunc(mail, func(e runner.TriggerEvent) bool { return w.judge.Cancelled(e.Baggage.Chain) })
+		if !asked && !cancelled && !w.has(sim.Pause, d.Seat) && !w.service.mayStop(d.Seat, mail) {
 			w.fault("%v, and was stopped, although nobody had asked for that", d)
 		}
 	})

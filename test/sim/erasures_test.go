@@ -77,9 +77,7 @@ func (w *world) eraseAt(ctx context.Context, l *lane, seq uint64) error {
 	}
 
 	// The judges must first know the message and the erasure that named it, which may have landed in this same instant.
-	for _, flush := range w.flushes {
-		flush()
-	}
+	w.flush()
 
 	w.erased.Store(position{l.st, seq}, true)
 	if r, err := events.Decode(w.f.Subjects, msg); err == nil {
@@ -166,9 +164,9 @@ type pipes struct {
 	once   sync.Once
 }
 
-// serveAPI gives the process the API, through which operators erase. Scripts that erase nobody save that work.
+// serveAPI gives the process the API, through which operators erase and cancel. Other scripts save that work.
 func (p *process) serveAPI(g *node.Given) {
-	if !p.w.erases() {
+	if !p.w.erases() && !p.w.hasTeam() {
 		return
 	}
 

@@ -21,6 +21,8 @@ func (w *world) happen(s sim.Step) {
 	switch s.Do {
 	case sim.Write, sim.Take, sim.Reply, sim.Outage, sim.Erase:
 		w.stepIn(s)
+	case sim.Request:
+		w.request(s)
 	case sim.Archive:
 		w.disturbArchive(s)
 	case sim.Hide:

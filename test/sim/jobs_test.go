@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
+	"github.com/seat-tenure/tenure/test/sim"
 )
 
 // person is the company's human role.
@@ -73,6 +74,9 @@ func (w *world) decideJobs() {
 		draw := drawFor(w.script.Seed, "decide", i, time.Now().UnixNano())
 		verb := "answer"
 		switch {
+		case sim.InTeam(j.Handle):
+			w.decidePayment(j)
+			continue
 		case draw.IntN(80) == 0 && (j.Taking == nil || j.Taking.Escalated): // a script says how long its takings last
 			verb = "cancel"
 		case j.Taking != nil:

@@ -64,7 +64,7 @@ func (d Deed) String() string {
 //   - mail that was acknowledged ends in the ledger after a turn was given it, or parked
 //     with a reason; mail that can run a turn is parked only after all its attempts, by an operator,
 //     or as a question that timed out;
-//   - each question of a seat gets one answer;
+//   - each question of a seat gets one answer, unless its chain is cancelled, and no timer fires early;
 //   - while a person has a conversation, no launch, no post of the agent's and no call but an approved
 //     one is recorded as begun there; no mail is answered by both her and the agent, and a return keeps its order;
 //   - a turn begins with all that its seat was told is stored, on whichever node, and
@@ -113,6 +113,8 @@ type Judge struct {
 
 	takings takings
 	erased  erased
+
+	cancelled cancelled
 
 	overlaps      []overlap            // not judged yet
 	arrivals      map[uint64]time.Time // by position in MAIL
@@ -199,6 +201,8 @@ func NewJudge(ttl time.Duration) *Judge {
 		calls: map[letter]time.Time{}, caps: map[string]*turnCap{},
 		concurrency: map[uint64]map[string]int{}, adoptions: map[events.Incarnation][]adoption{}, takings: newTakings(),
 		erased: erased{tokens: map[string]bool{}, chains: map[letter]string{}, episodes: map[letter]bool{}},
+
+		cancelled: cancelled{tokens: map[string]bool{}, stopped: map[letter][]string{}},
 	}
 }
 

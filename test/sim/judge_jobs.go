@@ -46,6 +46,9 @@ func (j *Judge) jobRecorded(e events.JobRecorded, at time.Time) {
 	if otherEnd || otherOutcome || h.Approved && !e.Approved {
 		j.fault("at %s %s went back on what was decided: from %+v to %+v", clockOf(at), e.ID(), h.JobRecorded, e)
 	}
+	if timeIsOver(e) && !timeIsOver(h.JobRecorded) && at.Before(e.Due) {
+		j.fault("at %s the time of %s was over, which lasts until %s", clockOf(at), e.ID(), clockOf(e.Due))
+	}
 	if e.Sandbox.Launch > h.Sandbox.Launch {
 		j.checkNotTaken(e.Handle, e.Conversation, "a launch of "+e.ID(), at)
 	}
@@ -59,10 +62,18 @@ func (j *Judge) jobRecorded(e events.JobRecorded, at time.Time) {
 	h.gone = false
 }
 
+// timeIsOver reports whether a timer has fired, or questions have stopped waiting for their answers.
+func timeIsOver(e events.JobRecorded) bool {
+	return e.Overdue || (e.Kind == events.JobTimer && e.Outcome != "" && e.Outcome != events.JobAnswered)
+}
+
 // callBegun checks that a call which needs approval has one, and that no other run has used it.
 func (j *Judge) callBegun(e events.CallBegun, at time.Time) {
 	h := j.resumedJob(e.EventIDs[0])
 	if h == nil || h.Tool != e.Tool || e.Tool == "ask" && e.Recipient() == e.Handle { // it wakes nobody, and is refused
+		return
+	}
+	if h.Kind == events.JobQuestions { // its Tool is the call that it came from
 		return
 	}
 	if !h.Approved || h.caller != "" && h.caller != e.Run {

@@ -33,17 +33,9 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 	case events.LeaseReleased:
 		j.released(e, at)
 	case events.TurnCompleted:
-		l := letter{e.Handle, e.EventID}
-		if _, twice := j.done[l]; twice {
-			j.fault("the completion of %s on %s was recorded twice", e.EventID, e.Handle)
-		}
-		j.done[l] = at
-		j.checkNotOvertaken(e, at)
-		j.takings.byAgent[l] = e.Detail == nil || e.Detail.Person == ""
-		j.stopped[l] = e.Outcome == events.OutcomeStopped && (j.takings.byAgent[l] || !j.given[l].IsZero())
-		if j.hadTurn(e) {
-			j.works[l] = e.WorkKey
-		}
+		j.completed(e, at)
+	case events.ChainCancelled:
+		j.chainCancelled(e)
 	case events.ErasureFound:
 		j.erasureFound(e)
 	case events.ReplyAttempted:
@@ -73,6 +65,23 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 		if r.Stream == events.StreamMemories {
 			j.remembered(r, at)
 		}
+	}
+}
+
+func (j *Judge) completed(e events.TurnCompleted, at time.Time) {
+	l := letter{e.Handle, e.EventID}
+	if _, twice := j.done[l]; twice {
+		j.fault("the completion of %s on %s was recorded twice", e.EventID, e.Handle)
+	}
+	j.done[l] = at
+	j.checkNotOvertaken(e, at)
+	j.takings.byAgent[l] = e.Detail == nil || e.Detail.Person == ""
+	j.stopped[l] = e.Outcome == events.OutcomeStopped && (j.takings.byAgent[l] || !j.given[l].IsZero())
+	if e.Outcome == events.OutcomeStopped && e.Detail != nil {
+		j.cancelled.stopped[l] = e.Detail.Chains
+	}
+	if j.hadTurn(e) {
+		j.works[l] = e.WorkKey
 	}
 }
 

@@ -133,6 +133,9 @@ func (j *Judge) stored(k Knew) {
 // could not be.
 func (j *Judge) forgotten() {
 	for l, work := range j.works {
+		if j.cancelled.has(j.cancelled.stopped[l]...) { // it may have had no turn
+			continue
+		}
 		if !j.episodes[letter{l.seat, events.RowKey(work)}] && !j.excused[Forgotten+" "+l.seat+" "+l.id] && !j.erased.has(l) {
 			j.fault("mail %s to %s is done, and the seat does not remember it", l.id, l.seat)
 		}

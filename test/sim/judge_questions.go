@@ -14,7 +14,8 @@ type question struct {
 	asker, text string
 	// answers holds the ids of its answers. Copies under one id are harmless: the asker's ledger lets one through.
 	answers map[string]bool
-	// excused is set if the company lacked the asker while it waited, so that an answer had nowhere to go, or if it was erased.
+	// excused is set if the company lacked the asker while it waited, so that an answer had nowhere to go, or if it was
+	// erased or cancelled.
 	excused bool
 }
 
@@ -42,13 +43,16 @@ func (j *Judge) Mailed(m events.Mail, seq uint64, at time.Time) {
 	case events.A2ARequest:
 		if l := (letter{m.Handle, m.ID}); j.questions[l] == nil {
 			j.tally.Questions++
-			j.questions[l] = &question{asker: m.Source, text: data.Question, answers: map[string]bool{}, excused: !j.hasSeat(m.Source) || j.erased.has(l)}
+			excused := !j.hasSeat(m.Source) || j.erased.has(l) || j.cancelled.has(m.ChainAt(seq))
+			j.questions[l] = &question{asker: m.Source, text: data.Question, answers: map[string]bool{}, excused: excused}
 		}
 	case events.A2AMessage:
 		for l, q := range j.questions {
 			if l.seat == m.Source && q.asker == m.Handle && q.text == data.Question {
 				q.answers[m.ID] = true
-				j.sent = append(j.sent, post{letter{m.Handle, m.ID}, seq, at})
+				if !m.AnswersJob() { // a job takes its answers without a turn or a completion
+					j.sent = append(j.sent, post{letter{m.Handle, m.ID}, seq, at})
+				}
 			}
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/restart"
@@ -32,6 +31,8 @@ type process struct {
 	api  *pipes // nil unless the script erases
 	dead atomic.Bool
 	pauses
+
+	cancellations sync.Map // when it handled each, by the token of the chain
 
 	rejects atomic.Int32 // revisions fail to apply while it is positive
 
@@ -73,7 +74,8 @@ func (w *world) boot(id string) {
 		p.serveAPI(g)
 		p.connectArchive(g)
 
-		g.Sandboxes, g.Tools = &w.boxes, []tool.Tool{p.orderTool(), p.serverTool()}
+		g.Sandboxes = &w.boxes
+		g.Tools = append(p.teamTools(), p.orderTool(), p.serverTool())
 		if w.script.Seed%3 == 1 { // so short that timeouts race with turns, moves and crashes
 			g.Config.Mailbox.AskTimeout, g.Config.Mailbox.Tick = time.Second, 2*time.Second
 		}

@@ -91,6 +91,9 @@ func (model) Traits() runner.Traits { return runner.Traits{Resumes: true} }
 
 // runner returns the agent of a role. Every second seat that ever has a failover runs a model.
 func (p *process) runner(role company.Role) runner.Runner {
+	if sim.InTeam(role.Handle) {
+		return member{agent{p}, role.Handle == sim.JournaledLead}
+	}
 	if p.w.has(sim.Failover, role.Handle) && slices.Index(p.w.script.Seats, role.Handle)%2 == 0 {
 		return model{agent{p}}
 	}

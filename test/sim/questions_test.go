@@ -27,7 +27,7 @@ func (w *world) inLull(at time.Duration) bool {
 
 // recipient draws a seat to send mail to.
 func (w *world) recipient(draw *rand.Rand) string {
-	seats := w.script.Seats
+	seats := slices.DeleteFunc(slices.Clone(w.script.Seats), sim.InTeam)
 	if at := time.Since(w.began); w.inLull(at) {
 		seats = seats[:min(len(seats), busySeats)]
 	}

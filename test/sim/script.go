@@ -106,12 +106,16 @@ const (
 	// Archive gives the company an archive from the start. For that long, how=down: its store is down; how=lose: the store's
 	// answers are lost; how=off: it is turned off. how=stop or crash befalls the next node that creates a segment.
 	Archive Verb = "archive"
+
+	// Request gives seat, which leads the team, a request. With how=cancel an operator cancels it after for. So she does with
+	// how=endless, where the lead would wait for a year.
+	Request Verb = "request"
 )
 
 var verbs = []Verb{
 	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Failover, Blackout, Calm, Write, Take, Reply, Outage, Erase, Archive, Hide, Expel, Reveal,
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
-	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
+	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns, Request,
 }
 
 // String is the step as a script has it.

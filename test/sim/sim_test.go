@@ -50,7 +50,7 @@ func TestSeeds(t *testing.T) {
 				if n >= *seed+uint64(*seeds) && time.Since(began) >= *lasting {
 					return
 				}
-				t.Run(fmt.Sprint("seed=", n), func(t *testing.T) { total.add(seedOf(t, n)) })
+				t.Run(fmt.Sprint("seed=", n), func(t *testing.T) { total.add(playOrMinimise(t, sim.Draw(n))) })
 			}
 		})
 	}
@@ -65,9 +65,8 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// seedOf plays a seed and makes a story of it if it fails.
-func seedOf(t *testing.T, n uint64) outcome {
-	s := sim.Draw(n)
+// playOrMinimise plays the script of a seed, and makes a story of it if it fails.
+func playOrMinimise(t *testing.T, s sim.Script) outcome {
 	out := once(t, s)
 	if len(out.faults) == 0 {
 		return out
@@ -84,9 +83,9 @@ func seedOf(t *testing.T, n uint64) outcome {
 			return false
 		})
 	}
-	t.Errorf("seed %d fails with this script:\n%v", n, s)
+	t.Errorf("seed %d fails with this script:\n%v", s.Seed, s)
 	if *save != "" {
-		file := filepath.Join(*save, fmt.Sprintf("sim-seed-%d.story", n))
+		file := filepath.Join(*save, fmt.Sprintf("sim-seed-%d.story", s.Seed))
 		if err := os.WriteFile(file, []byte(s.String()), 0o644); err != nil {
 			t.Error(err)
 		}

@@ -306,6 +306,7 @@ func (l *lane) Follow(ctx context.Context, from uint64, filters []string, fn fun
 		if l.st == events.StreamFleet {
 			l.w.p.resuming(l.w.p.w.f.Subjects, batch)
 			defer func() {
+				l.w.p.sawCancellations(batch)
 				for _, seat := range l.w.p.heard(l.w.p.w.f.Subjects, batch) {
 					l.w.p.w.judge.ToldToStop(l.w.p.Self, seat, time.Now())
 				}

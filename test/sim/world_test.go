@@ -64,6 +64,7 @@ type world struct {
 	timeline      timeline
 	conversations conversations
 	people        people
+	team          team
 	archiving     archiving
 	erased        sync.Map // has the positions that nodes have erased
 	expelled      sync.Map // has the ids of removed nodes
@@ -101,6 +102,7 @@ func play(t *testing.T, s sim.Script) outcome {
 		conversations: conversations{concurrency: map[string]int{}, caps: map[string]int{}},
 	}
 	w.service = newService()
+	w.team.requests = map[string]*teamRequest{}
 	w.people.workspace = newWorkspace(w.service)
 	w.triggers = newTriggers(t, s.Seed, w.people.workspace)
 	w.openDesks()
@@ -138,6 +140,7 @@ func play(t *testing.T, s sim.Script) outcome {
 		w.checkAlarms()
 	}
 	if len(w.found()) == 0 {
+		w.checkRequests()
 		w.checkPulses()
 	}
 	out := outcome{faults: w.verdict(), tally: w.judge.Tally(), rested: rested}
@@ -198,6 +201,13 @@ func (w *world) watch(st events.Stream) {
 	})
 }
 
+// flush tells the judges of all that has landed, also in this very moment.
+func (w *world) flush() {
+	for _, flush := range w.flushes {
+		flush()
+	}
+}
+
 func (w *world) landed(st events.Stream, batch []events.Message) {
 	w.mu.Lock()
 	w.history[st] = append(w.history[st], batch...)
@@ -211,6 +221,7 @@ func (w *world) landed(st events.Stream, batch []events.Message) {
 				w.judge.Mailed(m, msg.Seq, time.Now())
 				w.service.mailed(m, msg.Seq, time.Now())
 				w.triggerMailed(m, msg.Seq)
+				w.team.mailed(m, msg.Seq)
 			}
 			continue
 		}
@@ -227,6 +238,7 @@ func (w *world) landed(st events.Stream, batch []events.Message) {
 		}
 		w.checkLevel(r)
 		w.triggers.logged(r.Event)
+		w.team.logged(r.Event)
 		w.service.logged(r.Event, time.Now())
 		w.judge.Logged(r, time.Now())
 	}
@@ -289,6 +301,7 @@ func (w *world) send() {
 	draw := drawFor(w.script.Seed, "mail", w.letters)
 	w.letters++
 	w.decideJobs()
+	w.cancelRequests()
 	id := fmt.Sprint("m", w.letters)
 	if draw.IntN(20) == 0 {
 		id = fmt.Sprint("m", 1+draw.IntN(w.letters))
@@ -333,6 +346,9 @@ func (w *world) apply() {
 func (w *world) roleKeys(seat string) string {
 	if seat == person {
 		return "kind: human"
+	}
+	if sim.InTeam(seat) {
+		return teamKeys(seat)
 	}
 	keys := "runner: {exec: [simulated]}, memory: {scope: seat}" + w.jobKeys(seat) + w.conversationKeys(seat) + w.failoverKeys(seat) + w.takingKeys(seat)
 	if i := slices.Index(w.script.Seats, seat); i%2 == 0 || i >= busySeats {
@@ -382,6 +398,7 @@ func (w *world) rest() {
 			}
 		}
 		w.decideJobs()
+		w.cancelRequests()
 		w.f.Advance(tick)
 		if len(w.found()) > 0 {
 			return
@@ -431,7 +448,7 @@ func (w *world) unheld() string {
 
 // unsettled says what the fleet still has to do.
 func (w *world) unsettled() string {
-	if why := cmp.Or(w.unheld(), w.lingering()); why != "" {
+	if why := cmp.Or(w.unheld(), w.lingering(), w.uncancelled()); why != "" {
 		return why
 	}
 	if id, _ := w.checkTriggers(); id != "" {

@@ -81,7 +81,8 @@ func (p *process) wrote(st events.Stream, w events.Write, seq uint64) {
 	msg := events.Message{Stream: st, Seq: seq, Subject: w.Subject, At: time.Now(), Header: w.Header, Data: w.Data}
 	switch st {
 	case events.StreamMail:
-		if m, err := events.DecodeMail(p.w.f.Subjects, msg); err == nil && m.Mailbox == events.Inbox && m.Type != job.ApologyDue { // the ledger has no other mail (K4)
+		m, err := events.DecodeMail(p.w.f.Subjects, msg)
+		if err == nil && m.Mailbox == events.Inbox && m.Type != job.ApologyDue && !m.AnswersJob() { // the ledger has no other mail (K4)
 			p.w.judge.Sent(m.Handle, m.ID, seq, time.Now())
 		}
 	case events.StreamCursor:
