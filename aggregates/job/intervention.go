@@ -67,6 +67,8 @@ func UnderWayOf(j Record) (_ UnderWay, is bool) {
 	switch {
 	case j.Kind == events.JobContinuation:
 		return UnderWay{Kind: "COLLEAGUE", Text: "A colleague is working on a question of the agent's. The answer will be kept with the conversation."}, true
+	case j.Kind == events.JobQuestions && j.State == events.JobWaiting:
+		return UnderWay{"COLLEAGUE", j.ID(), "Colleagues are working on questions of the agent's. It gets their answers when the conversation returns."}, true
 	case Runs(j):
 		return UnderWay{"SANDBOX", j.ID(), "A sandbox is running. The agent gets its result when the conversation returns."}, true
 	case j.Kind == events.JobApproval && j.State == events.JobWaiting:

@@ -12,7 +12,7 @@ import (
 
 // The built-in tools that take a colleague's handle, and those that also take or return the seat's own.
 var (
-	toolsWithHandles   = []string{"ask", "send", "seat_status"}
+	toolsWithHandles   = []string{"ask", "ask_all", "send", "seat_status"}
 	toolsWithOwnHandle = []string{"add_task", "get_task", "update_task", "list_tasks"}
 )
 

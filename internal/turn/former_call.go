@@ -167,7 +167,7 @@ func (t *Turn) dropKnownToJob() {
 // acts reports whether a call could repeat the effect of an outside call, or have a colleague or a job do so. A person who
 // takes a conversation is shown its unfinished calls, so a customer need not wait for her.
 func acts(t tool.Tool, suspends bool) bool {
-	return t.Outside || (suspends && t.Name != tool.NameEscalate)
+	return t.Outside || tool.Asks(t.Name) || (suspends && t.Name != tool.NameEscalate)
 }
 
 // awaitFormer ends the attempt in place of a call that acts.

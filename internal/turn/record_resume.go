@@ -76,6 +76,10 @@ func (t *Turn) sameWork(e steps.Attempt) bool {
 	if e.Run == t.Run || e.Scope != t.Baggage.Scope || time.Since(e.Began) >= broker.CompletionsStay {
 		return false
 	}
+	if t.Rerun != nil { // its mail has the id of a job, and may be too long for a step
+		return true
+	}
+
 	return !slices.ContainsFunc(e.Steps, func(s events.TurnStep) bool {
 		return s.Kind == events.StepMail && !slices.ContainsFunc(t.Events, func(has runner.TriggerEvent) bool { return has.Repeats(s.Input) })
 	})

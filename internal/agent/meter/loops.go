@@ -27,10 +27,7 @@ func (m *Meter) admitMail(ctx context.Context, mail events.Mail) error {
 		return nil
 	}
 	c, _ := m.company()
-	limit := budget.DefaultLoopLimit
-	if c.LoopLimit != nil {
-		limit = *c.LoopLimit
-	}
+	limit := c.LoopLimitOrDefault()
 	if limit == 0 {
 		return nil
 	}

@@ -168,3 +168,12 @@ func readAmount(n strictyaml.Place, dollars bool) float64 {
 	}
 	return 0
 }
+
+// LoopLimitOrDefault returns how many mails a chain may have beyond its free hops; 0 is any number.
+func (c Company) LoopLimitOrDefault() int {
+	if c.LoopLimit == nil {
+		return budget.DefaultLoopLimit
+	}
+
+	return *c.LoopLimit
+}

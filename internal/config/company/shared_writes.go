@@ -76,7 +76,7 @@ func (c Company) relayForStrangers() string {
 		if !r.Runner.Traits().Tools || !c.exposes(r) || r.NeedsApproval("send") {
 			continue
 		}
-		if slices.ContainsFunc([]string{"ask", "send", "add_task", "update_task"}, func(tool string) bool { return c.Offers(r, tool) }) {
+		if slices.ContainsFunc([]string{"ask", "ask_all", "send", "add_task", "update_task"}, func(tool string) bool { return c.Offers(r, tool) }) {
 			return r.Handle
 		}
 	}

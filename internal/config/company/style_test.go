@@ -105,7 +105,7 @@ func TestEveryToolThatStrangersGetIsKnown(t *testing.T) {
 	}
 	slices.Sort(all)
 	doc := "estate: {}\nhooks: {h: {to: a, verify: github, secret: s}}\n" + seatWith(chatStyle+"memory: {scope: seat}}, {handle: b, runner: {echo: {}}")
-	const want = "ask charge confirm_call conversation get_file get_task list_paths list_tasks read_page recall search seat_status send submit verdict"
+	const want = "ask ask_all charge confirm_call conversation get_file get_task list_paths list_tasks read_page recall search seat_status send submit verdict"
 	if got := offered(t, doc, strings.Join(all, " ")); got != want {
 		t.Errorf("got %s; list a tool that writes shared data in writesShared, and any other here", got)
 	}
@@ -118,21 +118,23 @@ func TestToolsOfJobsAreOffered(t *testing.T) {
 		rule  = shop + "rules: [{tool: shop__refund, then: %s}]"
 	)
 	for keys, want := range map[string]string{
-		chatStyle: "",
-		chatStyle + "}, {handle: b, runner: {echo: {}}": "",
-		chatStyle + human: "withdraw",
-		chatStyle + "seat_tools: [withdraw]" + human:                         "",
-		chatStyle + shop + "approve: [shop__refund]":                         "withdraw",
-		chatStyle + shop + "approve: [shop__refund], seat_tools: []":         "",
-		chatStyle + shop + "approve: [shop__refund], seat_tools: [withdraw]": "withdraw",
-		chatStyle + fmt.Sprintf(rule, "require_approval"):                    "withdraw",
-		chatStyle + fmt.Sprintf(rule, "deny"):                                "",
-		chatStyle + "sandbox: {command: [x]}":                                "run_sandbox withdraw",
-		chatStyle + "sandbox: {command: [x]}, seat_tools: []":                "run_sandbox",
-		chatStyle + "escalate_to: ada, seat_tools: [withdraw]" + human:       "escalate",
-		jsonStyle + "seat_tools: []":                                         "withdraw",
+		chatStyle: "wait withdraw",
+		chatStyle + "seat_tools: [send, withdraw]}, {handle: b, runner: {echo: {}}":    "",
+		chatStyle + "escalate_to: ada, seat_tools: [wait]" + human:                     "escalate wait",
+		chatStyle + "escalate_to: ada" + human:                                         "escalate withdraw",
+		chatStyle + "seat_tools: [ask, withdraw]" + human:                              "withdraw",
+		chatStyle + "seat_tools: [withdraw]" + human:                                   "",
+		chatStyle + shop + "approve: [shop__refund]":                                   "wait withdraw",
+		chatStyle + shop + "approve: [shop__refund], seat_tools: []":                   "",
+		chatStyle + shop + "approve: [shop__refund], seat_tools: [withdraw]":           "withdraw",
+		chatStyle + fmt.Sprintf(rule, "require_approval") + ", seat_tools: [withdraw]": "withdraw",
+		chatStyle + fmt.Sprintf(rule, "deny") + ", seat_tools: [withdraw]":             "",
+		chatStyle + "sandbox: {command: [x]}":                                          "run_sandbox wait withdraw",
+		chatStyle + "sandbox: {command: [x]}, seat_tools: []":                          "run_sandbox",
+		chatStyle + "escalate_to: ada, seat_tools: [withdraw]" + human:                 "escalate",
+		jsonStyle + "seat_tools: []":                                                   "withdraw",
 	} {
-		if got := offered(t, seatWith(keys), "escalate run_sandbox withdraw"); got != want {
+		if got := offered(t, seatWith(keys), "escalate run_sandbox wait withdraw"); got != want {
 			t.Errorf("%s: got %q, want %q", keys, got, want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -103,6 +104,8 @@ type seat struct {
 	writes *semaphore.Weighted
 	floors floors
 	lost   lostcalls.Reader
+
+	lapsing atomic.Bool // see lapseAll
 
 	posts    *postOrder
 	launcher *coding.Launcher

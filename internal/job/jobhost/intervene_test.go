@@ -1,6 +1,7 @@
 package jobhost_test
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"strings"
@@ -147,6 +148,9 @@ func TestADeferredJobIsWokenWhenTheAgentHasItsConversation(t *testing.T) {
 		overdue := takenBy("") // and its role has lost escalate_to since
 		overdue.Conversation, overdue.Post, overdue.Since = "d", "", time.Now().Add(-time.Hour)
 		h.put(overdue)
+		waiting, cancel := context.WithTimeout(h.t.Context(), 2*time.Second)
+		defer cancel()
+		_ = h.EndOverdue(waiting)
 		h.prune()
 		if h.Jobs("dev")[0].Deferred || h.Taken("dev", "d") {
 			h.t.Errorf("it leaves %s", asJSON(h.Jobs("dev")))

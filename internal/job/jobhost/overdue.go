@@ -19,29 +19,40 @@ const overdueEvery = time.Second
 func (h *Host) EndOverdue(ctx context.Context) error {
 	for retry.Sleep(ctx, overdueEvery) {
 		for _, s := range h.all() {
-			s.lapseAll(ctx)
+			s.lapseAll()
 		}
 	}
 	return nil
 }
 
-func (s *seat) lapseAll(ctx context.Context) {
-	select {
-	case <-s.established:
-	default:
+// lapseAll ends the seat's overdue waits in a goroutine of the seat, so that many of them, or a slow write, delay no other seat.
+func (s *seat) lapseAll() {
+	if s.lapsing.Load() {
 		return
 	}
 
+	var overdue []string
 	now := utcNow()
 	role := sync.OnceValue(func() company.Role { r, _ := s.Company().Role(s.handle()); return r })
 	for _, j := range s.jobs() {
-		if j.State != events.JobWaiting || j.Due.After(now) { // spares thousands of timers the rest
-			continue
-		}
-		if job.Overdue(*j, s.limitOf(role(), *j), now) && s.lapse(ctx, j.Key) != nil {
-			return // the next round tries again
+		mayBe := j.State == events.JobWaiting && !j.Due.After(now) // spares thousands of timers the rest
+		if mayBe && job.Overdue(*j, s.limitOf(role(), *j), now) {
+			overdue = append(overdue, j.Key)
 		}
 	}
+	if len(overdue) == 0 {
+		return
+	}
+
+	s.lapsing.Store(true)
+	s.spawn(func(ctx context.Context) {
+		defer s.lapsing.Store(false)
+		for _, key := range overdue {
+			if s.lapse(ctx, key) != nil {
+				return // the next round tries again
+			}
+		}
+	})
 }
 
 // lapse ends the wait of a job if it is overdue.

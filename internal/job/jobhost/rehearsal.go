@@ -128,7 +128,7 @@ func (r *Rehearsal) Left(reply runner.Reply) []*job.Record {
 	j.Created = t.Began
 
 	kind := job.TraitsOf(j.Kind)
-	if !kind.Judged && !kind.Asks {
+	if !kind.Judged && !kind.Asks && !kind.Unattended {
 		return r.Jobs // later mail would wait for the sandbox, or go to a person
 	}
 

@@ -76,6 +76,12 @@ func (a *attempt) describe(ctx context.Context, c company.Company, jobs []*job.R
 			ID: j.ID(), Kind: j.Kind, State: j.State, To: approval.Decider(c, *j), Created: j.Created, Due: j.Due,
 			Tool: j.Tool, Question: text(job.LastExchange(*j).Question), Brief: text(j.Brief),
 		}
+		if job.TraitsOf(j.Kind).Unattended { // nobody decides
+			o.To = ""
+		}
+		if len(j.Asks) > 0 {
+			o.Question = text(j.Asks[0].Question)
+		}
 		if args := text(j.Args); json.Valid([]byte(args)) {
 			o.Args = json.RawMessage(args)
 		} else if args != "" {

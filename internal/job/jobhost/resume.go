@@ -46,6 +46,7 @@ type attempt struct {
 
 	doubt   turn.Doubt       // about the call that requested is for
 	repeats jobstore.Repeats // of the job that the turn resumes or continues
+	waits   int              // how often the work has called wait
 
 	lostCalls lostcalls.Calls // of the seat; see readLost
 	lostKey   []byte          // of their digests
@@ -127,7 +128,9 @@ func (a *attempt) restore(ctx context.Context, j job.Record) error {
 		s.Messages = s.Conversation
 	}
 	a.turn.Resume, a.repeats = &s.Resume, s.Repeats
-	a.turn.Open, a.turn.Wording = s.Repeats.Calls(), s.Repeats.Wording
+	a.waits = s.Waits
+	a.turn.Open = s.Repeats.Calls()
+	a.turn.Wording = s.Repeats.Wording
 
 	return nil
 }
@@ -164,6 +167,9 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 	}
 	if err == nil && joined { // the turn would not know of that mail, nor answer who sent it
 		return &runner.WaitError{Why: "another turn has just joined " + a.due.ID(), Harmless: true}
+	}
+	if err == nil && errors.Is(unread, events.ErrNotFound) { // a replica may lag, but 25 attempts would take hours
+		return &runner.WaitError{Why: "what the work goes on from is missing: " + unread.Error(), Harmless: true, Alone: true, Limit: runner.MaxCuts}
 	}
 	if err = cmp.Or(err, unread); err != nil {
 		return err

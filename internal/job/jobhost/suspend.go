@@ -170,6 +170,10 @@ func (a *attempt) save(e turn.TurnEnd) (s jobstore.Context) {
 	calls := slices.DeleteFunc(slices.Concat(s.Calls, t.Before, a.approved, e.Calls), isLost) // the resume gets those as Before again
 	s.Calls = append([]tool.Past{}, tool.Shown(calls)...)                                     // never null
 	s.Repeats = a.keepOpen(e)
+	s.Waits = a.waits
+	if a.requested != nil && a.requested.Kind == events.JobTimer {
+		s.Waits++
+	}
 	if state := e.Reply.JSON; len(state) <= job.MaxText && events.ValidData(state) == nil {
 		s.State = state
 	}

@@ -50,7 +50,7 @@ func TestAResultGoesBeforeKeptMail(t *testing.T) {
 
 func TestAnUnknownKindOfJobIsNoApproval(t *testing.T) {
 	withJobs(t, "", func(h *floorHost) {
-		suspending, resuming := h.SuspendAndResume(h.t.Context(), job.Record{Handle: "dev", Key: events.RowKey("new"), Kind: "timer"})
+		suspending, resuming := h.SuspendAndResume(h.t.Context(), job.Record{Handle: "dev", Key: events.RowKey("new"), Kind: "unheard_of"})
 		if suspending == nil || resuming == nil || h.writes.Load() > 0 {
 			h.t.Errorf("got %v and %v, after %d writes", suspending, resuming, h.writes.Load())
 		}

@@ -50,6 +50,8 @@ func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []to
 		switch {
 		case t.Name == tool.NameAsk:
 			tools[i] = a.ask(c, t, needed(t))
+		case t.Name == tool.NameAskAll: // nobody is asked to approve a call that the fleet cannot make yet
+			tools[i] = a.leveled(tool.Suspending(t, needed(t), a.askApproval(t)))
 		case approval.Possible(t.Name) || t.Recorded(): // any call that acts may be a repeat
 			tools[i] = tool.Suspending(t, needed(t), a.askApproval(t))
 		}

@@ -30,6 +30,9 @@ func (a *attempt) wait() tool.Tool {
 		if err != nil {
 			return nil, err
 		}
+		if limit := a.Company().LoopLimitOrDefault(); limit > 0 && a.waits >= limit {
+			return nil, tool.Refuse(tool.NameWait, "this work has waited %d times, which is the company's loop_limit: finish with what you know", a.waits)
+		}
 
 		return a.request(ctx, tool.NameWait, "until", due.String(), job.Record{Kind: events.JobTimer, Due: due})
 	}))
@@ -79,20 +82,22 @@ func (a *attempt) leveled(t tool.Tool) tool.Tool {
 // be there before an approved call is made. With a journal, ask is one of them, so that its answer is a job's result too.
 func (a *attempt) offerQuestions(c company.Company, role company.Role) {
 	const does = "Asks several seats at once, and ends this turn. All their answers come together in a new one."
-	asking := func(name string, t tool.Tool) tool.Tool {
+	asking := func(t tool.Tool) tool.Tool {
+		// Nothing is sent before the job is stored, and then the mail has no other turn. So a turn that breaks can run again.
+		t.Outside = false
+		t.Journaled, t.Once = true, true
+
 		return tool.OfServer(t, func(ctx context.Context, args json.RawMessage) (json.RawMessage, error) {
-			return a.requestQuestions(ctx, name, args)
+			return a.requestQuestions(ctx, t.Name, args)
 		})
 	}
 
 	tools := slices.Clone(a.turn.Tools)
 	if i := slices.IndexFunc(tools, func(t tool.Tool) bool { return t.Name == tool.NameAsk }); i >= 0 && a.turn.Journals {
-		tools[i] = asking(tool.NameAsk, tools[i])
+		tools[i] = asking(tools[i])
 	}
 	if c.Offers(role, tool.NameAskAll) {
-		t := tool.New[tool.AskAllArgs](tool.NameAskAll, does, true, nil)
-		t.Once = true // nothing is sent before the job is stored, and then the mail has no other turn
-		tools = append(tools, a.leveled(asking(t.Name, t)))
+		tools = append(tools, asking(tool.New[tool.AskAllArgs](tool.NameAskAll, does, false, nil)))
 	}
 	a.turn.Tools = tools
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/mail/outcome"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 	"github.com/seat-tenure/tenure/projections"
@@ -136,7 +137,7 @@ func lookupsIn(turns [][]steps.Attempt, readsSeat bool) []job.Lookup {
 				}
 				l.Cut = s.Cut || max(len(l.Arguments), len(l.Result)) > maxLookupText
 				l.Arguments, l.Result = events.Shorten(l.Arguments, maxLookupText), events.Shorten(l.Result, maxLookupText)
-				if !readsSeat && (s.Kind != events.StepCall || s.Tool != "ask" && !strings.Contains(s.Tool, "__")) {
+				if !readsSeat && (s.Kind != events.StepCall || !tool.Asks(s.Tool) && !strings.Contains(s.Tool, "__")) {
 					l = job.Lookup{Tool: s.Tool, Failed: l.Failed, Withheld: true}
 				}
 				all = withLookup(all, l, steps.Replayed(s))

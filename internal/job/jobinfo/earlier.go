@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
@@ -93,7 +94,7 @@ func recordedCalls(j job.Record, recorded []steps.Call, readsSeat bool) (all []j
 		}
 
 		earlier := job.EarlierCall{At: c.Step.At, Outcome: c.Step.Outcome}
-		readable := readsSeat || j.Tool == "ask" || strings.Contains(j.Tool, "__")
+		readable := readsSeat || tool.Asks(j.Tool) || strings.Contains(j.Tool, "__")
 		if readable && c.Scope == j.Baggage.Scope {
 			earlier.Arguments = events.Shorten(string(c.Step.Input), maxLookupText)
 		}

@@ -16,6 +16,7 @@ type Context struct {
 	runner.Resume
 	Conversation json.RawMessage `json:"messages,omitempty"`
 	Repeats      Repeats         `json:"repeats,omitzero"`
+	Waits        int             `json:"waits,omitempty"` // how many timers the work has had
 }
 
 // Repeats is what the rule for repeats needs when the work goes on; see tool.Earlier.

@@ -24,7 +24,8 @@ type Kept struct {
 // Return gives the call that has waited its value, or else the text of its error.
 func (k *Kept) Return(outcome events.CallOutcome, value json.RawMessage, why string) {
 	s := k.Waiting
-	s.Outcome, s.Output, s.Error = string(outcome), value, why
+	s.Outcome = string(outcome)
+	s.Output, s.Error = value, why
 	k.Steps = append(k.Steps, s)
 	k.Results = append(k.Results, s.Digest)
 }
@@ -96,13 +97,18 @@ func (j *Journal) Keep() *Kept {
 		return new(j.inherited)
 	}
 
-	k := &Kept{Steps: slices.Clone(j.used), Waiting: j.waiting, Missed: j.missesNewest()}
+	k := &Kept{Steps: slices.DeleteFunc(slices.Clone(j.used), j.addsSecret), Waiting: j.waiting, Missed: j.missesNewest()}
 	for _, digest := range slices.Sorted(maps.Keys(j.unused)) {
 		k.Steps = append(k.Steps, essence(j.unused[digest]))
 	}
 	k.Results = slices.DeleteFunc(slices.Clone(j.inherited.Results), j.isUnused)
 
 	return k
+}
+
+// addsSecret reports whether a step has a secret that no job has stored yet. The caller holds mu.
+func (j *Journal) addsSecret(s events.TurnStep) bool {
+	return !slices.Contains(j.inherited.Results, s.Digest) && j.recorder.HasSecret(slices.Concat(s.Input, s.Output, []byte(s.Error)))
 }
 
 // isUnused is Unused for a caller who holds mu.

@@ -75,6 +75,21 @@ class RunTest(unittest.IsolatedAsyncioTestCase):
         with self.assertRaisesRegex(tenure.CallError, "ask_all refused: the test has no such tool"):
             await run(buyer, journal=True)
 
+    async def test_only_with_a_journal_a_call_is_sent_while_another_has_no_result(self) -> None:
+        class Node:
+            sent = 0
+
+            def write(self, line: object) -> None: ...
+
+            async def request(self, line: object) -> Any:
+                self.sent += 1
+                await asyncio.sleep(0)
+                return {"ok": True, "value": self.sent}
+
+        for line, sent in ('{"journal":true}', [2, 2]), ("{}", [1, 2]):
+            turn = tenure.Turn(line, Node())
+            self.assertEqual(await asyncio.gather(turn.call("a"), turn.call("b")), sent)
+
     async def test_a_question_ends_a_models_loop(self) -> None:
         async def model(turn: tenure.Turn) -> str:
             return await (await turn.tools())[0].run(to="boss")

@@ -203,8 +203,10 @@ export class Turn {
       return handled(Promise.reject(new Error(why)));
     }
 
-    const value = this.#calling.then(() => this.#call(tool, args));
-    this.#calling = value.catch(() => {});
+    // With a journal, the node may hold a call back until a later one has come.
+    const earlier = this.#calling;
+    const value = (this.journal ? Promise.resolve() : earlier).then(() => this.#call(tool, args));
+    this.#calling = value.catch(() => {}).then(() => earlier);
     return value as Promise<T>;
   }
 

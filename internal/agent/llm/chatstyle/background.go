@@ -50,9 +50,14 @@ func (c *conversation) openJobs(l line) []string {
 	}
 	return list("Open jobs, which still wait and need not be asked for again:", l.OpenJobs, func(j openJob) string {
 		what := "the task " + quote(j.Brief)
-		if j.Tool != "" {
+		switch {
+		case j.Kind == events.JobTimer:
+			what = "your wait until " + quote(j.Due)
+		case j.Kind == events.JobQuestions:
+			what = "your questions to colleagues, beginning with " + quote(j.Question)
+		case j.Tool != "":
 			what = "the call " + callText(j.Tool, j.Args)
-		} else if j.Question != "" {
+		case j.Question != "":
 			what = "the question " + quote(j.Question)
 		}
 		if c.JobIDs {

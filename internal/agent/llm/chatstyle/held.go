@@ -93,9 +93,27 @@ func (c *conversation) answered(m mail) {
 	}
 }
 
+// holderOf returns the job under which a call waits for o. Questions that had to be approved still wait under their approval, since no
+// model runs between the two jobs.
+func (c *conversation) holderOf(o outcome) string {
+	if len(o.Answers) == 0 || slices.ContainsFunc(c.held, func(h heldCall) bool { return h.job == o.Job }) {
+		return o.Job
+	}
+
+	for _, h := range slices.Backward(c.held) {
+		e := c.entries[h.result]
+		if e.call.Function.Name == "ask_all" && strings.HasPrefix(e.stored, "error: ") && c.lastUser() < h.result {
+			return h.job
+		}
+	}
+
+	return o.Job
+}
+
 // resume gives a job's outcome to the call that waits for it. It reports false if there is no such call.
 func (c *conversation) resume(m llm.ChatMessage, l line, o outcome) bool {
-	waits := func(h heldCall) bool { return h.job == o.Job }
+	held := c.holderOf(o)
+	waits := func(h heldCall) bool { return h.job == held }
 	var h *heldCall
 	for _, one := range c.held {
 		if waits(one) {

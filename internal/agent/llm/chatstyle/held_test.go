@@ -49,6 +49,13 @@ func TestOnlyTheLastRoundOfAPausedTurnWaits(t *testing.T) {
 	check(t, render(result(envelope("a"))), "tool: "+envelope("a"))
 }
 
+const answers = `{"kind":"questions","outcome":"answered","answers":[{"to":"r1","reply":"A"},{"to":"r2","failed":"late"},{"to":"r3","reply":"B","cut":true}]}`
+
+func TestApprovedQuestionsGetTheAnswersOfTheirNextJob(t *testing.T) {
+	resume := line("", strings.ReplaceAll(finished(answers), "job-1a", "job-2b"))
+	check(t, render(writes("Hi"), calls("ask_all", `{}`), result(held), paused, resume), "user: Hi", "assistant: ask_all{}", `tool: *r1 answers: "A"*`)
+}
+
 func TestEachOutcomeOfAJob(t *testing.T) {
 	const sandbox, question = `{"job":"job-1a","kind":"sandbox",`, `{"job":"job-1a","kind":"question","question":"Which?",`
 	long := strings.Repeat("and so on ", 60)
@@ -69,6 +76,9 @@ func TestEachOutcomeOfAJob(t *testing.T) {
 		{"done without output", sandbox + `"outcome":"done","result":"\n"}`, "*nothing*", "call"},
 		{"a command that failed", sandbox + `"exit_code":3,"outcome":"failed","result":"oops"}`, "*failed*3*oops", "call"},
 		{"lost", sandbox + `"outcome":"lost","why":"gone"}`, "*lost*gone", "call"},
+		{"a wait", `{"kind":"timer","outcome":"done"}`, "The wait is over.", "wait"},
+		{"a wait that was ended", `{"kind":"timer","outcome":"answered","reply":"Go."}`, `*early*"Go."`, "wait"},
+		{"answers", answers, `*r1 answers: "A"*r2 has not answered: "late"*r3 answers, cut short: "B"`, "ask_all"},
 		{"no person came", `{"kind":"conversation","note":"Yours again.","outcome":"failed","why":"away"}`, "Yours again.*away", "person"},
 		{"a long result", cut(approval(`"outcome":"made","value":`+envelope("first "+long+"last")), 300), "first*cut*last", "shop__refund"},
 		{"long arguments", cut(strings.Replace(made, "5", "["+strings.Repeat("5,", 900)+"5]", 1), 700), "refunded", "shop__refund"},

@@ -45,6 +45,8 @@ type mail struct {
 
 type openJob struct {
 	ID, Tool, Question, Brief string
+	Kind                      events.JobKind
+	Due                       string
 	Args                      json.RawMessage
 }
 

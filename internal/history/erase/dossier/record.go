@@ -121,6 +121,7 @@ type jobRecord struct {
 	Requested any      `json:"requested,omitempty"`
 	Reply     any      `json:"reply,omitempty"`
 	Exchanges [][2]any `json:"exchanges,omitempty"` // each question with its answer
+	Asks      [][4]any `json:"asks,omitempty"`      // each seat with its question, its reply, and why it has given none
 }
 
 // job leaves out what the agent resumes from, which has its instructions and the history of the whole conversation.
@@ -141,6 +142,9 @@ func (w *writer) job(ctx context.Context, j events.JobRecorded) (_ jobRecord, fa
 	}
 	for _, x := range j.Exchanges {
 		r.Exchanges = append(r.Exchanges, [2]any{load(x.Question), load(x.Answer)})
+	}
+	for _, a := range j.Asks {
+		r.Asks = append(r.Asks, [4]any{a.To, load(a.Question), load(a.Reply), a.Failed})
 	}
 	for _, m := range j.Mail {
 		w.noteNames(m.Attachments)

@@ -130,7 +130,9 @@ class Turn:
         """The turn has asked or waits for a job. Its reply becomes `resume.state`."""
         self.over_budget = False
         self._link = link
-        self._calling = asyncio.Lock()  # the node makes one call at a time, and bounds those that wait
+        # The node makes one call at a time, and bounds those that wait. With a journal it may hold a call back until
+        # a later one has come.
+        self._calling = asyncio.Semaphore(256 if self.journal else 1)
         self._listed: Json | None = None
 
     async def call(self, tool: str, /, **args: Any) -> Any:

@@ -1,0 +1,58 @@
+package program_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/mail/journal"
+)
+
+// waitingCalls answers calls from a journal. Any other call has to wait.
+type waitingCalls struct {
+	runnertest.Calls
+	journal *journal.Journal
+	made    []string
+	waits   bool
+}
+
+func (c *waitingCalls) Call(_ context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
+	c.made = append(c.made, id)
+	if s, found := c.journal.Replay(tool.SameCall(name, args)); found {
+		return s.Output, nil
+	}
+	c.waits = true
+
+	return nil, errors.New("approval required")
+}
+
+func (c *waitingCalls) AwaitsJob() bool { return c.waits }
+
+func TestABranchThatHasOvertakenWaitsForTheOthers(t *testing.T) {
+	const branches = `read -r turn
+		echo '{"type":"call","id":"new","tool":"pay","args":{"eur":2}}'
+		echo '{"type":"call","id":"old","tool":"pay","args":{"eur":1}}'
+		read -r first; read -r second
+		case $second in *fenced*) ;; *) echo '{"type":"failed","why":"it has got a result"}' ;; esac`
+
+	before := journal.New(nil, nil)
+	before.Suspend(tool.SameCall("pay", []byte(`{"eur":1}`)), events.TurnStep{})
+	kept := before.Keep()
+	kept.Return(events.CallMade, []byte(`{}`), "")
+
+	req := runnertest.Request()
+	req.Tools = []tool.Tool{{Name: "pay"}}
+	req.Journal = journal.New(journal.Recorded{}, nil)
+	req.Journal.Inherit(kept)
+	calls := &waitingCalls{journal: req.Journal}
+
+	reply, err := keptRunner(t, branches).Run(t.Context(), req, calls)
+	if err != nil || reply.JSON != nil || !slices.Equal(calls.made, []string{"old", "new"}) {
+		t.Errorf("the program has made %q, and ended with %s, %v", calls.made, reply.JSON, err)
+	}
+}
