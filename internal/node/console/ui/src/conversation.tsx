@@ -19,11 +19,12 @@ import { nodesOf } from './pages'
 import { link } from './place'
 import { LiveReply } from './preview'
 import { ForgeLinks, spent, StopWarning } from './repository'
+import { Request } from './request'
 import { may, wholeCompany } from './rights'
 import type { ConversationMessage, ConversationStatus, Message, Seat, Turn } from './schema'
 import { Steps } from './steps'
 import { StepIn } from './taking'
-import { distinct, inOrder, jobOf, MessageView, personReplied, progressOf, questionOf, type Timed, timeOf, TurnPager, TurnView } from './turn'
+import { distinct, inOrder, jobOf, MessageView, personReplied, progressOf, questionOf, type Timed, timeOf, TurnPager, TurnView, wentToPerson } from './turn'
 import { count } from './words'
 
 const message = `id type from fromName at data attachments { name type bytes leftOut path }`
@@ -148,7 +149,8 @@ function Heading({ c, erase }: { c: ConversationStatus; erase: Props['erase'] })
   const name = titleOf(c)
   const sender = isSender(customer) ? customer : null
   const address = nameOf(sender ?? conversation)
-  const runs = conversation && may('OPERATE') && c.unanswered.some((m) => m.state === 'WORKING')
+  const betweenTurns = !c.taking && (c.state === 'WORKING' || c.state === 'WAITING')
+  const runs = conversation && may('OPERATE') && (betweenTurns || c.unanswered.some((m) => m.state === 'WORKING'))
   return (
     <>
       <Avatar name={name} />
@@ -158,7 +160,7 @@ function Heading({ c, erase }: { c: ConversationStatus; erase: Props['erase'] })
         {c.pullRequestUrl && <p class="meta"><ForgeLinks of={c} /></p>}
       </div>
       <div class="acts">
-        {runs && <Button act={{ name: 'Stop', on: `the turn for ${name}`, mutation: 'stopConversation', args: { handle, conversation } }} />}
+        {runs && <Button act={{ name: 'Stop', on: `the work for ${name}`, mutation: 'stopConversation', args: { handle, conversation } }} />}
         <SenderActs c={c} erase={erase} />
       </div>
     </>
@@ -238,6 +240,11 @@ function flagsAt(t: Turn, c: ConversationStatus): ComponentChildren {
   return (replied || !!flags?.length) && <ReplyFlags handle={c.handle} eventId={eventIds[0]} flags={flags} />
 }
 
+/** beginsRequest reports whether an agent worked on the turn's mail, and no earlier turn on the page leads to it. */
+function beginsRequest(t: Turn, turns: Turn[]): boolean {
+  return t.type !== personReplied && !wentToPerson(t) && !t.completion.erased && !turns.some((other) => t.completion.eventIds.includes(other.next!))
+}
+
 function Log(props: LogProps): JSX.Element {
   const { c, turns, earlier } = props
   const beside = besideTurns(props)
@@ -250,6 +257,8 @@ function Log(props: LogProps): JSX.Element {
   const running = open.filter((m) => m.state === 'WORKING')
   const waiting = open.filter((m) => !m.parked && m.state !== 'WORKING')
   const item = (m: Message): JSX.Element => <Unanswered key={`${m.id} ${m.parked}`} message={m} handle={handle} withCustomer={withCustomer} />
+  const requests = turns.filter((t) => beginsRequest(t, turns))
+  const withTree = requests.filter((t) => t.next || (latest && running.length === 0 && t === requests.at(-1)))
   return (
     <div ref={log} class="scroller" role="log" aria-label="Messages" tabIndex={0}>
       <div>
@@ -259,12 +268,14 @@ function Log(props: LogProps): JSX.Element {
         <ol class="turns">
           {inOrder([
             ...turns.filter((t) => !repeats(t)).map((t): Timed => [timeOf(t), <TurnView key={`${t.completion.at} ${t.completion.eventIds[0]}`} turn={t} withCustomer={withCustomer} sent={sentBy(t, props)} flags={flagsAt(t, c)} />]),
+            ...withTree.map((t): Timed => [timeOf(t), <Request key={`request ${t.position}`} handle={handle} eventId={t.completion.eventIds[0]} />]),
             ...beside.map((m): Timed => [m.at, <Spoken key={`said ${m.id}`} message={m} handle={handle} />]),
             ...open.filter((m) => m.parked).map((m): Timed => [m.at, item(m)]),
           ])}
           {latest && job && job !== c.taking?.job && !turns.some((t) => jobOf(t) === job) && <li class="turn"><div class="message"><JobById key={job} id={job} /></div></li>}
           {running.map(item)}
           {running.length > 0 && <li key={`live ${running[0].id}`} class="turn"><LiveReply handle={handle} eventId={running[0].id} /></li>}
+          {running.length > 0 && <Request key={`request ${running[0].id}`} handle={handle} eventId={running[0].id} />}
           {waiting.slice(0, maxUnanswered).map(item)}
         </ol>
         {waiting.length > maxUnanswered && <p class="soft">{count(waiting.length - maxUnanswered, 'more message')} queued.</p>}

@@ -9,16 +9,16 @@ import { Background, Fact } from './background'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { issueName } from './customer'
 import { features, onlyRuns } from './fleet'
-import { List, More, Unseen } from './list'
+import { List, More, said, Unseen } from './list'
 import { link, place } from './place'
 import { changesDiscarded, Checkpoint, ForgeLinks, Push, questions, spent, StopWarning } from './repository'
 import { may } from './rights'
 import { RunSteps, Watch } from './run'
-import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema'
+import type { Job, JobMarkKind, JobOutcome, JobQuestion, JobState, Requester } from './schema'
 import { Taken } from './taken'
 import { clock, count, excerpt, seconds, took, toolName } from './words'
 
-const fields = `id handle kind state queued outcome end why to by decidedAt brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }
+const fields = `id handle kind state queued outcome end why to by decidedAt brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text } due questions { to question replyText failed }
   issueUrl issueTitle pullRequestUrl push { branch startCommit commit publishing pushed } usage { tokens usd exact } ran retries checkpoint { savedAt skipped continuedFrom }`
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
   jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
@@ -27,7 +27,7 @@ const forPeople = gql`query($handle: ID, $first: Int, $after: String) {
   jobsForPeople(handle: $handle, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
 const one = gql`query($id: ID!) { job(id: $id) { ${fields} } }`
-const about = gql`query($id: ID!) { job(id: $id) { handle kind to title tool brief question conversation issueUrl issueTitle } }`
+const about = gql`query($id: ID!) { job(id: $id) { handle kind to title tool brief question conversation issueUrl issueTitle due questions { to } } }`
 const result = gql`query($id: ID!) { job(id: $id) { result } }`
 const prompt = gql`query($handle: ID!) { seat(handle: $handle) { prompt } }`
 const waiting = gql`query { jobsForPeople(first: 1) { totalCount } }`
@@ -85,7 +85,10 @@ function AfterPrompt({ job: { handle, brief } }: { job: Job }): string {
 export function JobSummary({ id, bare }: { id: string; bare?: boolean }): JSX.Element {
   const job = useAnswer<{ job: Job | null }>(about, { id }).got?.job
   if (job?.kind === 'SANDBOX') return <>{!bare && 'Started a run: '}<Task job={job} /></>
-  const summary = job && { APPROVAL: `Asked for approval: ${titleOf(job)}`, QUESTION: `Asked ${job.to}: ${job.question}`, CONVERSATION: `Handed the conversation to ${job.to}` }[job.kind]
+  const summary = job && {
+    APPROVAL: `Asked for approval: ${titleOf(job)}`, QUESTION: `Asked ${job.to}: ${job.question}`, CONVERSATION: `Handed the conversation to ${job.to}`,
+    TIMER: `Began to wait until ${job.due && clock(job.due)}`, QUESTIONS: `Asked ${job.questions?.map((q) => q.to).join(', ')}`,
+  }[job.kind]
   return <bdi>{excerpt(summary ?? (bare ? 'A run' : 'Started a job'))}</bdi>
 }
 
@@ -94,10 +97,18 @@ const outcomes: Record<JobOutcome, Status> = {
   TIMEOUT: ['bad', 'timed out'], LOST: ['bad', 'sandbox lost'], UNKNOWN: ['bad', 'not known whether it was made'],
 }
 
+/** waitsFor is the status of a job that is WAITING. Only a wait for a person is amber. */
+export function waitsFor({ kind, to, due }: { kind?: string; to: string | null; due: string | null }): Status {
+  if (kind === 'TIMER') return ['plain', due ? `waits until ${clock(due)}` : 'waits for a time']
+  return kind === 'QUESTIONS' ? ['plain', 'waits for other seats'] : ['waits', `waits for ${to ?? 'an operator'}`]
+}
+
+export const isUnattended = ({ kind }: Job): boolean => kind === 'TIMER' || kind === 'QUESTIONS'
+
 export function statusOf(job: Job): Status {
   switch (job.state) {
     case 'RUNNING': return job.queued ? ['waits', 'queued'] : ['good', job.push?.publishing ? 'publishing' : 'running']
-    case 'WAITING': return ['waits', `waits for ${job.to ?? 'an operator'}`]
+    case 'WAITING': return waitsFor(job)
     case 'READY': return ['plain', 'ready to continue']
     case 'RESUMING': return ['good', 'resuming']
     case 'STUCK': return ['bad', 'stuck']
@@ -127,23 +138,25 @@ function JobCard({ job, refresh, standalone, watched = false }: { job: Job; refr
   const saidAlready = [...job.marks?.map((mark) => mark.text) ?? [], job.push && `Pushed ${job.push.commit} to \`${job.push.branch}\`.`]
   const hasPrompt = !!job.issueUrl || onlyRuns(job.handle)
   const run = hasPrompt ? <>started a run: <b class="wraps"><Task job={job} /></b></> : 'started a sandbox job'
-  const what = { APPROVAL: call, QUESTION: `${asks} a question`, SANDBOX: run }[job.kind]
+  const what = { APPROVAL: call, QUESTION: `${asks} a question`, SANDBOX: run, TIMER: 'set a timer', QUESTIONS: `${asks} other seats` }[job.kind]
   return (
     <div class="job">
       <div class="line"><span>{standalone ? <SeatLink handle={job.handle} /> : 'It'} {what}</span><Badge status={statusOf(job)} /></div>
       {job.kind === 'SANDBOX' && <Figures job={job} />}
       <Marks job={job} />
-      {job.state === 'WAITING' && job.kind !== 'SANDBOX' && <Background job={job} withMessage={standalone} />}
+      {job.state === 'WAITING' && job.kind !== 'SANDBOX' && !isUnattended(job) && <Background job={job} withMessage={standalone} />}
       {job.brief && !hasPrompt && <p class="verbatim">{job.brief}</p>}
       {job.kind === 'APPROVAL' && job.requester && <Fact label="Customer"><Who requester={job.requester} /></Fact>}
       {job.push && <Push push={job.push} />}
       {job.retries > 0 && <Fact label="Retries">{count(job.retries, 'launch was', 'launches were')} lost or cut short by a cap, or could not be pushed.</Fact>}
       {job.checkpoint && <Checkpoint checkpoint={job.checkpoint} runs={job.state === 'RUNNING'} />}
       {job.rule && <Fact label="Rule"><p class="verbatim">{job.rule}</p></Fact>}
-      {job.tool && <Fact label="Tool"><code>{job.tool}</code></Fact>}
+      {job.tool && !isUnattended(job) && <Fact label="Tool"><code>{job.tool}</code></Fact>}
       {job.requestedArgumentsText && <Fact label="Asked for"><Arguments json={job.requestedArgumentsText} /></Fact>}
       {job.argumentsText && <Fact label={job.requestedArgumentsText ? 'Changed to' : 'Details'}><Arguments json={job.argumentsText} /></Fact>}
       {job.question && <Fact label="Question"><p class="verbatim">{job.question}</p></Fact>}
+      {job.due && <Fact label={job.kind === 'TIMER' ? 'Until' : 'At most until'}>{clock(job.due)}</Fact>}
+      {job.questions?.map((q) => <Asked question={q} open={job.state === 'WAITING'} />)}
       {job.answer && <Fact label="Answer"><p class="verbatim">{job.answer}</p></Fact>}
       {job.why && !saidAlready.includes(job.why) && <Fact label="Why"><p class="verbatim">{job.why}</p></Fact>}
       <div class="folds">
@@ -165,6 +178,16 @@ function JobCard({ job, refresh, standalone, watched = false }: { job: Job; refr
         </p>
       </Decisions>
     </div>
+  )
+}
+
+function Asked({ question: { to, question, replyText, failed }, open }: { question: JobQuestion; open: boolean }): JSX.Element {
+  return (
+    <Fact label={`To ${to}`}>
+      <p class="verbatim">{question}</p>
+      {replyText ? <More title="Answer">{() => <p class="verbatim">{said(JSON.parse(replyText))}</p>}</More>
+        : <p class={failed ? 'warn verbatim' : 'soft'}>{failed ?? (open ? 'No answer yet.' : 'No answer came.')}</p>}
+    </Fact>
   )
 }
 
@@ -201,7 +224,7 @@ function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; 
     needs: ['cancelJob', 'retryJob'].includes(mutation) ? 'OPERATE' : 'DECIDE',
     details: <>{job.title && <p class="verbatim">{job.title}</p>}{job.argumentsText && <Arguments json={job.argumentsText} />}<Marks job={job} /></>, ...more,
   })
-  const answer = { on: job.handle, args: { id: job.id, text, launch: job.launch }, details: <blockquote class="verbatim">{text}</blockquote> }
+  const answer = { on: job.kind === 'TIMER' ? `of ${job.handle}` : job.handle, args: { id: job.id, text, launch: job.launch }, details: <blockquote class="verbatim">{text}</blockquote> }
   const changed = draft?.filter((f) => f.text !== f.was) ?? []
   const change = draft && changed.length > 0 && changed.every(isValid) && {
     args: { id: job.id, changes: objectOf(changed) },
@@ -228,7 +251,7 @@ function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; 
               <Button off={!change} act={act('Approve changed', 'approveChangedJob', { ...change, look: 'do' })} />
             </>
           )}
-          {answers && mine && <Button off={!text.trim()} act={act('Answer', 'answerJob', { ...answer, look: 'do' })} />}
+          {answers && mine && <Button off={!text.trim()} act={act(job.kind === 'TIMER' ? 'End the wait' : 'Answer', 'answerJob', { ...answer, look: 'do' })} />}
           {job.state === 'STUCK' && <Button act={act('Retry job', 'retryJob', { look: 'do' })} />}
         </div>
       </div>

@@ -27,7 +27,7 @@ export function JobsScreen(): JSX.Element {
     <div class="sheet">
       {!may('READ') && <Alarms />}
       <div class="toolbar"><h2>{title}</h2><Choice name="state" label="State" options={groups} /><Filter name="handle" label="Seat" /></div>
-      {!onlyRuns && <p class="explains">Calls that need a person’s approval, questions and conversations for a person, and commands that run in a sandbox.</p>}
+      {!onlyRuns && <p class="explains">Calls that need a person’s approval, questions and conversations for a person, commands that run in a sandbox, timers, and questions to other seats.</p>}
       <JobList title="Jobs" none="Nothing matches." first={15} states={states[chosen('state', groups)]} handle={param('handle')} />
     </div>
   )

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import type { Status } from './badge'
+import { isUnattended, waitsFor } from './job'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
 import type { ConversationStatus, HourTurns, Job, Load, Seat, SeatState } from './schema'
@@ -96,8 +97,10 @@ export function activityOf(seat: Seat, jobs?: Page<Job>): Status {
   if (own.some((j) => j.state === 'RUNNING' && !j.queued)) return ['good', 'running a job']
   if (job('RUNNING')) return ['waits', 'job is queued']
   if (job('STUCK')) return ['bad', 'job is stuck']
-  if (job('WAITING')) return ['waits', `waits for ${job('WAITING')!.to ?? 'an operator'}`]
+  const forPerson = own.find((j) => j.state === 'WAITING' && !isUnattended(j))
+  if (forPerson) return waitsFor(forPerson)
   if (seat.lastError.state === 'SETTLED') return ['bad', 'last turn failed']
+  if (job('WAITING')) return waitsFor(job('WAITING')!)
   if (seat.working === null) return states.UNKNOWN
   return ['plain', jobs && !jobs.pageInfo.hasNextPage ? 'idle' : 'between turns']
 }

@@ -1,7 +1,7 @@
 // What the console makes of answers that are hard to bring about. A real node serves it, and each test plays some answers.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { go, patience, reads, start } from './fleet.mjs'
+import { accessible, go, patience, reads, start } from './fleet.mjs'
 
 let fleet, context, site
 
@@ -288,6 +288,56 @@ test('Home says who waits for a person, and what it does not know of that', asyn
   await region('Seats').getByRole('listitem').filter({ hasText: /^writer.*Longest waitnot known/ }).waitFor()
   answers['findConversations('] = null
   await reads(figures, ['not known', 'not known'])
+})
+
+test('a timer and questions to seats wait for no person', async (t) => {
+  const job = (id, kind, more) => ({ id, kind, handle: 'support', state: 'WAITING', to: null, conversation: mia, eventIds: [], created: at(0), exitCode: null, questions: [], ...more })
+  const questions = [{ to: 'a', question: marked, replyText: '"It is 42."' }, { to: 'b', question: 'How?', failed: 'it broke' }, { to: 'c', question: 'When?' }]
+  const jobs = pageOf([job('job-1', 'TIMER', { due: at(30), mayDecide: true }), job('job-2', 'QUESTIONS', { questions })])
+  const page = await open(t, 'jobs', { 'jobs(handle': { jobs } })
+  await reads(async () => (await page.locator('.job .badge.plain').allTextContents()).map((text) => text.replace(/until .*:30:00/, 'until then')), ['waits until then', 'waits for other seats'])
+  await page.locator('summary', { hasText: 'Answer' }).click()
+  await reads(page.locator('.job').last().locator('p:not(.meta)'), [marked, 'It is 42.', 'How?', 'it broke', 'When?', 'No answer yet.'])
+  await reads(page.locator('.job .acts button'), ['Cancel job', 'End the wait', 'Cancel job'])
+
+  await go(page, 'home')
+  await page.getByRole('region', { name: 'Seats', exact: true }).getByRole('listitem').filter({ hasText: /^support.*waits for a time|^support.*waits until/ }).waitFor()
+})
+
+test('a request is a tree with costs, which an operator can cancel', async (t) => {
+  const step = (handle, eventId, parent, usd, outcome, job = null) => ({ handle, eventId, parent, usd, outcome, job })
+  const explainTurn = {
+    turns: [
+      step('support', 'e1', null, 1, 'suspended'), step('writer', 'q', 'e1', 0.5, 'running'), step('lead', 's', 'q', null, null),
+      step('support', 'e2', 'e1', 0.25, 'suspended', { kind: 'approval', state: 'waiting', to: 'ada' }),
+    ],
+    cost: { usd: 1.75, unpricedTokens: 0, complete: false }, answer: { outcome: null }, gaps: [],
+  }
+  const answers = {
+    ...one({ state: 'WORKING', turns: pageOf([turn(2), turn(1, { next: 'e2' })]) }), 'explainTurn(': () => ({ explainTurn }),
+    'cancelWork(': { done: { __typename: 'Accepted', dryRun: { would: 'cancel it' } } },
+  }
+  const unfold = async (role) => {
+    const page = await open(t, hers, answers, { role })
+    await page.getByText('Turns and cost').click()
+    await reads(() => page.locator('.request li').evaluateAll((all) => all.map((li) => [li.ariaLevel, ...[...li.children].map((e) => e.textContent)].join(' '))),
+      ['1 support suspended $1.00', '2 writer running $0.50', '3 lead no result yet', '1 support waits for ada $0.25'])
+    await page.getByText('Total: about $1.75').waitFor()
+    return page
+  }
+  assert.equal(await button(await unfold('READ'), 'Cancel').count(), 0)
+
+  const page = await unfold('OPERATE')
+  await accessible(page, 'a request')
+  await button(page, 'Stop').waitFor() // though no turn runs
+  await button(page, 'Cancel').click()
+  await page.getByLabel('Reason').fill('she has left')
+  const sent = asks(page, 'dryRun: false')
+  await button(page.getByRole('dialog'), 'Cancel').click()
+  assert.match((await sent).postDataJSON().query, /cancelWork\(handle: "support", eventId: "e1", dryRun: false, reason: "she has left"\)/)
+
+  Object.assign(explainTurn, { turns: [step('support', 'e1', null, 1, 'stopped')], answer: { outcome: 'stopped' } })
+  await reads(page.locator('.request button'), [])
 })
 
 test('the fleet shows slots for sandboxes, and never takes unknown ones for none', async (t) => {
