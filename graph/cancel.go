@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/mail/explain"
 	"github.com/seat-tenure/tenure/internal/mail/inbox"
@@ -48,8 +49,7 @@ func (m mutationResolver) CancelWork(ctx context.Context, handle, eventID string
 			return Done{}, err
 		}
 		if len(work.chains) == 0 {
-			unknown := errcode.New(errcode.UnknownMail, "seat %q has no record of that mail; `tenure turn ls %[1]s` and `tenure inbox ls %[1]s` list the ids", handle)
-			return Done{}, cmp.Or[error](q.intake.Addressed(ctx, principalOf(ctx), handle), unknown)
+			return Done{}, q.unknownWork(handle)
 		}
 
 		position, err := m.deps.Canceller.Cancel(ctx, by, work.chains, work.seats)
@@ -58,13 +58,25 @@ func (m mutationResolver) CancelWork(ctx context.Context, handle, eventID string
 		}
 		if !by.DryRun { // its turns may have made calls until now
 			now, err := q.findWork(ctx, mail)
-			if work.done.Incomplete = true; err == nil {
+			if err == nil {
 				work.done = now.done
+			} else {
+				work.done.Incomplete = true
 			}
 		}
 
 		return Done{Position: position, Cancelled: &work.done, Would: fmt.Sprintf("%s: cancel the work of mail %q on all seats", handle, eventID)}, nil
 	})
+}
+
+// unknownWork refuses mail of which nothing is on record.
+func (q queryResolver) unknownWork(handle string) error {
+	c, _ := q.deps.Company.Company()
+	if role, _ := c.Role(handle); role.Kind != company.Agent {
+		return errcode.New(errcode.UnknownSeat, "the company has no seat %q; `tenure seat ls` lists its seats", handle)
+	}
+
+	return errcode.New(errcode.UnknownMail, "seat %q has no record of that mail; `tenure turn ls %[1]s` and `tenure inbox ls %[1]s` list the ids", handle)
 }
 
 // findWork reads the records of the work, and the inbox if they do not have the end of the mail's own turn.
@@ -148,7 +160,8 @@ func (w *foundWork) addCalls(ctx context.Context, f explain.WorkFacts) {
 	}
 
 	w.done.Calls = visible(ctx, w.done.Calls, func(c *model.CancelledCall) string { return c.Handle })
-	w.done.Incomplete = f.More || slices.ContainsFunc(f.Turns, func(t explain.TurnFacts) bool { return t.Erased() || t.OnRecord() && !t.Whole() && t.Forgotten })
+	lacksCalls := func(t explain.TurnFacts) bool { return t.Erased() || t.OnRecord() && !t.Whole() && t.Forgotten }
+	w.done.Incomplete = f.More || slices.ContainsFunc(f.Turns, lacksCalls)
 }
 
 // waitingChains returns the chain of mail that is in its inbox, with those of the mail that shares its running turn.

@@ -33,11 +33,21 @@ func (w *Worker) WhyCancelled(chains ...string) (string, error) {
 	return "", nil
 }
 
+// whyUnread returns why mail is to be completed without a turn, or "". The answer to a job is left to that job, which makes the
+// work's only post.
+func (w *Worker) whyUnread(m events.Mail) (string, error) {
+	if m.AnswersJob() {
+		return "", nil
+	}
+
+	return w.WhyCancelled(m.Baggage.Chain)
+}
+
 // skipCancelled settles the triggers of cancelled chains without a turn, and returns the rest with proceed. read lists all that
 // was read for their batch.
 func (b *mailbox) skipCancelled(ctx context.Context, all []trigger, read []uint64) (rest []trigger, v disposition) {
 	for _, t := range all {
-		why, err := b.worker.WhyCancelled(t.mail.Baggage.Chain)
+		why, err := b.worker.whyUnread(t.mail)
 		if why != "" {
 			err = b.worker.completeCancelled(ctx, b.m.Tenure, t, why)
 		}
@@ -82,7 +92,7 @@ func (w *Worker) StopWaiting(ctx context.Context, holder commands.Tenure, msg ev
 		return nil //nolint:nilerr // the seat parks or discards such mail
 	}
 
-	why, err := w.WhyCancelled(m.Baggage.Chain)
+	why, err := w.whyUnread(m)
 	if err != nil || why == "" {
 		return err
 	}

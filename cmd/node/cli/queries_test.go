@@ -36,7 +36,7 @@ var otherQueries = []string{
 	"node cordon n --reason r", "node drain n --no-wait --reason r", "node drain n --dry-run", "node uncordon n --reason r",
 	"page put p", "page sync . --to p --delete", "page rm p --reason r", "provider check nobody", "retention reanchor --from n --reason r", "retention reanchor --from-log --reason r",
 	"saga ls --seat s", "schedule run s k", "seat fence s --reason r", "seat move s --to n --reason r", "seat pause s --reason r",
-	"seat release s --reason r", "seat resume s", "seat stop s --drop-mail", "seat stop s --conversation c", "seat who s --at 1",
+	"seat release s --reason r", "seat resume s", "seat stop s --drop-mail", "seat stop s --conversation c", "seat stop --all", "work cancel s m --reason r", "seat who s --at 1",
 	"send s --id m --wait", "send s --from p --reply-to callback:c --wait --follow", "server lead n", "server ls", "server remove n --reason r", "server resize 3 --dry-run",
 	"task add t --text t --owner s --label l --priority 1", "task claim t --as s --label l", "task rm t --reason r", "task update t --state done --title t --note n",
 }

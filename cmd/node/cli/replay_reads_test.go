@@ -52,7 +52,7 @@ var (
 		"memory forget", "memory pin", "memory restore", "memory teach", "node cordon", "node drain", "node remove", "node uncordon", "open", "page put", "ready",
 		"page rm", "page sync", "provider check", "rehearse", "replay", "retention reanchor", "run", "schedule next", "schedule run", "seat fence", "seat move",
 		"seat pause", "seat release", "seat resume", "seat stop", "send", "sender block", "sender unblock", "server lead", "server remove", "server resize", "slack manifest", "task add", "task claim",
-		"task rm", "task update", "version",
+		"task rm", "task update", "version", "work cancel",
 	}
 )
 

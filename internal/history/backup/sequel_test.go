@@ -93,6 +93,23 @@ func TestCallsSinceTheBackup(t *testing.T) {
 	})
 }
 
+func TestCancellationsSinceTheBackupAreNamed(t *testing.T) {
+	bubble(t, func(f *fleet) {
+		f.start("a", withArchive)
+		f.stop()
+		f.record(events.ChainCancelled{Chain: events.ChainToken("before"), By: "ada", Reason: "r"})
+		file := f.backup()
+		f.Advance(time.Second)
+		f.record(events.ChainCancelled{Chain: events.ChainToken("since"), By: "ada", Reason: "r"})
+
+		target := f.newArchive()
+		f.archiveTo(target)
+		if got := must(f.readArchive(file, target)).Sequel.Cancelled; len(got) != 1 || !got[events.ChainToken("since")] {
+			f.t.Errorf("got %v", got)
+		}
+	})
+}
+
 func TestBlocksSinceTheBackupAreNamed(t *testing.T) {
 	bubble(t, func(f *fleet) {
 		f.start("a", withArchive)

@@ -122,10 +122,12 @@ func (c *Canceller) Run(ctx context.Context) error {
 		case <-c.news:
 		}
 
-		for err, first := c.sweep(ctx), true; err != nil && retry.Sleep(ctx, sweepAgain); err, first = c.sweep(ctx), false {
-			if first && !errors.Is(err, events.ErrBusy) {
-				c.Log.Warn("cancellation_delayed", "err", err, "do", "nothing: it is retried, and the cancelled work begins no call meanwhile")
-			}
+		err := c.sweep(ctx)
+		if err != nil && !errors.Is(err, events.ErrBusy) && ctx.Err() == nil {
+			c.Log.Warn("cancellation_delayed", "err", err, "do", "nothing: it is retried, and the cancelled work begins no call meanwhile")
+		}
+		for err != nil && retry.Sleep(ctx, sweepAgain) {
+			err = c.sweep(ctx)
 		}
 	}
 }

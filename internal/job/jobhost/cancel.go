@@ -110,7 +110,8 @@ func (s *seat) endContinuation(j job.Record, why string) {
 
 	s.spawn(func(ctx context.Context) {
 		for pauses := retry.Backoff(minBackoff, maxBackoff); ; {
-			if s.tellStopped(ctx, j, why) == nil && s.drop(ctx, j.Key) == nil || !retry.Sleep(ctx, pauses.NextBackOff()) {
+			done := s.tellStopped(ctx, j, why) == nil && s.drop(ctx, j.Key) == nil
+			if done || !retry.Sleep(ctx, pauses.NextBackOff()) {
 				return
 			}
 		}
@@ -139,7 +140,8 @@ func (s *seat) tellStopped(ctx context.Context, j job.Record, why string) error 
 func stoppedResult(t commands.Tenure, j job.Record, why string) events.TurnCompleted {
 	id, mailType := job.FinishedID(j.ID()), events.JobFinished
 	if job.TraitsOf(j.Kind).Hidden {
-		id, mailType = j.Awaits, events.A2AMessage
+		id = j.Awaits
+		mailType = events.A2AMessage
 	}
 
 	c := completion(t, []string{id}, j.Attempts)
@@ -154,7 +156,12 @@ func stoppedResult(t commands.Tenure, j job.Record, why string) events.TurnCompl
 // its end. The seat's next holder ends the jobs. shell must write as the owner of the borrowed lease.
 func (h *Host) StopUnheld(ctx context.Context, shell *commands.Shell, t commands.Tenure) error {
 	jobs := map[string]job.Record{}
-	if _, err := h.reader().Scan(ctx, t.Lease.ID, func(j job.Record) { jobs[j.Key] = j }); err != nil {
+	err := h.reader().ScanAll(ctx, t.Lease.ID, func(key string, j job.Record, unreadable error) {
+		if unreadable == nil {
+			jobs[key] = j
+		}
+	})
+	if err != nil {
 		return err
 	}
 

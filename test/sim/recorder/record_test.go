@@ -49,7 +49,7 @@ func TestRecordTheShop(t *testing.T) {
 		defer close(f.recorded)
 		f.start(nodeIDs...)
 		f.apply("we open", intern, temp)
-		for _, act := range []func(){f.syncHelp, f.refundThroughAKill, f.serveCustomers, f.stepIn, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.loseANode, f.removeANode, f.leaveTaken, f.leaveWorkOpen} {
+		for _, act := range []func(){f.syncHelp, f.refundThroughAKill, f.serveCustomers, f.stepIn, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.cancelAnOrder, f.loseANode, f.removeANode, f.leaveTaken, f.leaveWorkOpen} {
 			act()
 		}
 		f.save("shop")
@@ -399,6 +399,13 @@ func (f *fleet) blockSpammers() {
 	if err != nil || strings.Contains(string(answer), `"errors"`) {
 		f.t.Fatalf("block: %s %v", answer, err)
 	}
+}
+
+// cancelAnOrder cancels a request whose refund waits for approval.
+func (f *fleet) cancelAnOrder() {
+	f.customer("jana", "Order J-11 arrived broken.")
+	f.job("support", "jana", events.JobWaiting)
+	f.do(`cancelWork(handle: "support", eventId: "jana-1", reason: "the parcel was whole after all")`)
 }
 
 // loseANode kills a node whose witness speaks, and starts it again.
