@@ -43,6 +43,8 @@ func (q queryResolver) ExplainTurn(ctx context.Context, handle, eventID string) 
 	if len(g.facts.Turns) == 0 {
 		return nil, q.addressed(ctx, handle)
 	}
+
+	g.recallCalls(ctx, g.facts.Listed())
 	if err := cmp.Or(g.tenures(ctx), g.running(ctx), g.post(ctx)); err != nil {
 		return nil, err
 	}
@@ -115,6 +117,7 @@ func (g *gathering) running(ctx context.Context) error {
 type gathering struct {
 	queryResolver
 	hasSteps bool // the fleet records them
+	hurried  bool // no holder is asked, since one may not answer
 	seen     map[explain.MailRef]bool
 	asked    explain.TurnFacts // of the mail that was asked about, once chain has read them
 	turns    int
@@ -183,7 +186,7 @@ func (g *gathering) follow(ctx context.Context, m explain.MailRef, sent bool) ([
 	g.turns++
 	for _, a := range t.Attempts {
 		for _, s := range a.Steps {
-			g.bytes += len(s.Text) + len(s.Input) + len(s.Output) + len(s.Message)
+			g.bytes += len(s.Text) + len(s.Input) + len(s.Output) + len(s.Message) + len(s.Body)
 		}
 	}
 	for _, id := range t.Mail() {
@@ -216,6 +219,7 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 	}
 	if c := t.Completion; c != nil {
 		*c = g.intake.WithReply(ctx, *c)
+		g.bytes += len(c.Reply)
 		if t.Origin, err = g.origin(ctx, *c); err != nil {
 			return t, err
 		}
@@ -228,12 +232,8 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 			return t, err
 		}
 	}
-	switch {
-	case t.Whole():
-	case g.turns < explain.MaxListed:
+	if !t.OnRecord() && !g.hurried && g.turns < explain.MaxListed { // after a crash, only its calls may tell of it
 		t.Remembered, t.Forgotten = g.remembered(ctx, t)
-	default: // calls add nothing to the cost, so no holder is asked for them
-		t.Forgotten = true
 	}
 	if t.Completion == nil && g.deps.Jobs != nil {
 		if t.Job, t.Kept, err = g.kept(ctx, m); t.Kept != nil || err != nil {
@@ -284,6 +284,22 @@ func (g *gathering) origin(ctx context.Context, c projections.Completion) (event
 	r, _ := events.Decode(g.deps.Subjects, msgs[0]) // the view has decoded it before
 	e, _ := r.Event.(events.TurnCompleted)
 	return e.Origins[c.EventID], nil
+}
+
+// recallCalls asks the holders for the calls of those turns whose steps lack some. It asks about at most MaxListed turns.
+func (g *gathering) recallCalls(ctx context.Context, turns []explain.TurnFacts) {
+	asked := 0
+	for i := range turns {
+		switch t := &turns[i]; {
+		case t.Whole() || t.Erased():
+		case !t.OnRecord() || len(t.Remembered) > 0: // turn has asked
+		case asked == explain.MaxListed:
+			t.Forgotten = true
+		default:
+			asked++
+			t.Remembered, t.Forgotten = g.remembered(ctx, *t)
+		}
+	}
 }
 
 // remembered returns the turn's outside calls from the seat's memory. They are stored before they are made, so it has

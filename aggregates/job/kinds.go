@@ -65,6 +65,11 @@ func WaitsForPerson(kind events.JobKind, state events.JobState) bool {
 	return state == events.JobWaiting && !TraitsOf(kind).Unattended
 }
 
+// GoesOnByItself reports whether a job of that kind, in that state, waits for a time or for seats.
+func GoesOnByItself(kind events.JobKind, state events.JobState) bool {
+	return state == events.JobWaiting && TraitsOf(kind).Unattended
+}
+
 func beginSandbox(j Record, r Request) Record {
 	j.Brief = Text(r.Text)
 	return Ready(j, j.Created)

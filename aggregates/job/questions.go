@@ -13,6 +13,9 @@ import (
 // This file decides about jobs that wait for the answers of other seats. The job is stored before any question is sent, and
 // the ids come from the job. So any holder may send the questions again, and each is still asked once.
 
+// MaxQuestions is how many questions one job can have.
+const MaxQuestions = 32
+
 const (
 	// whyOverdue is the failure of a question whose answer was not in the inbox in time.
 	whyOverdue = "no answer came within the time that the call allowed"

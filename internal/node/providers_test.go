@@ -272,9 +272,9 @@ func TestSeatToolsAreChosen(t *testing.T) {
 	t.Parallel()
 	const memory, colleague = "remember recall forget person skill conversation", ", {handle: sink, runner: {echo: {}}}"
 	for _, c := range []struct{ keys, others, want string }{
-		{"", colleague, memory + " send ask seat_status"},
-		{"approve: [send]", "", memory},
-		{"", ", {handle: ada, kind: human}", memory + " ask"},
+		{"", colleague, memory + " send ask seat_status ask_all wait"},
+		{"approve: [send]", "", memory + " wait"},
+		{"", ", {handle: ada, kind: human}", memory + " ask wait"},
 		{"seat_tools: [send, recall]", colleague, "recall send"},
 		{"seat_tools: []", colleague, ""},
 	} {

@@ -124,7 +124,10 @@ func (a *asking) asked(ctx context.Context, name string, args, value json.RawMes
 func (a *asking) askedBefore(ctx context.Context, calls []tool.Past) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.noteJob()
+	if a.fenced.turn.Resume != nil { // its approved call may have asked for a job
+		a.noteJob()
+	}
+
 	for _, p := range calls {
 		ends := tool.Asks(p.Tool) && p.Outcome == events.CallMade && (a.journal == nil || !tool.StartedJob(p.Value))
 		if ends && !a.over.Load() {

@@ -3,6 +3,7 @@ package tool
 import (
 	"encoding/json"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 )
 
@@ -11,8 +12,6 @@ const (
 	NameAskAll = "ask_all"
 	NameWait   = "wait"
 )
-
-const maxQuestions = 32
 
 // Asks reports whether a tool sends questions. A call of it is recorded as one that acts, and ends the turn if it succeeds.
 func Asks(name string) bool { return name == NameAsk || name == NameAskAll }
@@ -25,8 +24,8 @@ type AskAllArgs struct {
 
 // Check returns the refusal of a call of the named tool that has these questions, or nil.
 func (a AskAllArgs) Check(name string, run Run) error {
-	if n := len(a.Questions); n == 0 || n > maxQuestions {
-		return Refuse(name, "questions: there are %d; write 1 to %d", n, maxQuestions)
+	if n := len(a.Questions); n == 0 || n > job.MaxQuestions {
+		return Refuse(name, "questions: there are %d; write 1 to %d", n, job.MaxQuestions)
 	}
 
 	for _, q := range a.Questions {

@@ -32,7 +32,7 @@ func (c Company) Offers(r Role, tool string) bool {
 		return r.offersBesideDocuments(tool)
 	case r.SeatTools != nil && !slices.Contains(r.SeatTools, tool):
 		return false
-	case r.SeatTools == nil && r.chats() && r.needsChoice(tool) && (r.hearsPeople() || c.exposes(r)):
+	case r.SeatTools == nil && r.needsChoice(tool) && (r.hearsPeople() || c.exposes(r)):
 		return false
 	case tool == "withdraw":
 		return c.mayHaveJobs(r)
@@ -43,7 +43,9 @@ func (c Company) Offers(r Role, tool string) bool {
 }
 
 // needsChoice reports whether a chat with people has a tool only if seat_tools lists it. They would get no reply during a wait.
-func (r Role) needsChoice(tool string) bool { return r.writesShared(tool) || tool == "wait" }
+func (r Role) needsChoice(tool string) bool {
+	return r.chats() && (r.writesShared(tool) || tool == "wait")
+}
 
 // mayHaveJobs reports whether the role's agent can ask for a job that it could withdraw.
 func (c Company) mayHaveJobs(r Role) bool {

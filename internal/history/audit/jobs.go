@@ -115,7 +115,11 @@ func (a *Auditor) job(rec events.Recorded, e job.Record) {
 		a.taking(rec.Seq, e, before.returned)
 	}
 	wrong := cmp.Or(now.contradiction(before), now.redecision(before), now.rewait(before))
-	if now.fired && (!seen || !before.fired) && e.Since.Before(e.Due) { // later versions may have another node's time
+	due := e.Due
+	if !seen { // it may be a later version than the one that fired, with another node's time
+		due = due.Add(-skew)
+	}
+	if now.fired && (!seen || !before.fired) && e.Since.Before(due) {
 		wrong = "ended, before its time, the wait of"
 	}
 	if e.Outcome == events.JobMade && !e.Spent {

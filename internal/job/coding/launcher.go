@@ -82,6 +82,8 @@ type Seat interface {
 	Erasures
 	// Erasing reports whether an erasure that is under way has named a chain.
 	Erasing(chain string) bool
+	// WhyCancelled returns "" unless a chain is cancelled.
+	WhyCancelled(chain string) (string, error)
 
 	Jobs() []*job.Record
 	// Get returns the record of a job, or the zero value.

@@ -341,8 +341,11 @@ func (p *publisher) attest(ctx context.Context) (conclude func(events.CallOutcom
 // fence fails if this try may do nothing more at the forge.
 func (p *publisher) fence() error {
 	role, _ := p.Company().Role(p.handle())
+	cancelled, err := p.seat.WhyCancelled(p.j.Baggage.Chain)
 	switch {
-	case !p.owedBy(p.seat.Get(p.j.Key)) || p.seat.Erasing(p.j.Baggage.Chain):
+	case err != nil:
+		return err
+	case !p.owedBy(p.seat.Get(p.j.Key)) || p.seat.Erasing(p.j.Baggage.Chain) || cancelled != "":
 		return errNotOwed
 	case role.Sandbox == nil || !reflect.DeepEqual(role.Sandbox.Repository, &p.repo):
 		return errRevised

@@ -23,6 +23,8 @@ func (s *oneJob) launcher(ctx context.Context, d *coding.Deps, epoch uint64) *co
 func (s *oneJob) Jobs() []*job.Record   { return []*job.Record{&s.j} }
 func (s *oneJob) Get(string) job.Record { return s.j }
 
+func (*oneJob) WhyCancelled(string) (string, error) { return "", nil }
+
 func (*oneJob) Erasing(chain string) bool { return chain == "hers" }
 func (*oneJob) Erased(events.Mail) bool   { return false }
 func (*oneJob) Taken(string) bool         { return false }

@@ -30,6 +30,10 @@ func (l launcherSeat) Occupy(key string) func()       { return l.s.occupy(key) }
 func (l launcherSeat) Occupied(key string) bool       { return l.s.occupied(key) }
 func (l launcherSeat) Spawn(fn func(context.Context)) { l.s.spawn(fn) }
 
+func (l launcherSeat) WhyCancelled(chain string) (string, error) {
+	return l.s.Worker.WhyCancelled(chain)
+}
+
 func (l launcherSeat) Update(ctx context.Context, key string, decide func(job.Record) (job.Record, bool, error)) error {
 	_, err := l.s.update(ctx, key, decide)
 	return err

@@ -169,7 +169,8 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 		return &runner.WaitError{Why: "another turn has just joined " + a.due.ID(), Harmless: true}
 	}
 	if err == nil && errors.Is(unread, events.ErrNotFound) { // a replica may lag, but 25 attempts would take hours
-		return &runner.WaitError{Why: "what the work goes on from is missing: " + unread.Error(), Harmless: true, Alone: true, Limit: runner.MaxCuts}
+		why := "what the work goes on from is missing: " + unread.Error()
+		return &runner.WaitError{Why: why, Until: time.Now().Add(maxBackoff), Harmless: true, Alone: true, Limit: runner.MaxCuts}
 	}
 	if err = cmp.Or(err, unread); err != nil {
 		return err

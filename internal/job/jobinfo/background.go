@@ -137,7 +137,8 @@ func lookupsIn(turns [][]steps.Attempt, readsSeat bool) []job.Lookup {
 				}
 				l.Cut = s.Cut || max(len(l.Arguments), len(l.Result)) > maxLookupText
 				l.Arguments, l.Result = events.Shorten(l.Arguments, maxLookupText), events.Shorten(l.Result, maxLookupText)
-				if !readsSeat && (s.Kind != events.StepCall || !tool.Asks(s.Tool) && !strings.Contains(s.Tool, "__")) {
+				ofOthers := s.Kind == events.StepCall && (tool.Asks(s.Tool) || strings.Contains(s.Tool, "__"))
+				if !readsSeat && !ofOthers {
 					l = job.Lookup{Tool: s.Tool, Failed: l.Failed, Withheld: true}
 				}
 				all = withLookup(all, l, steps.Replayed(s))

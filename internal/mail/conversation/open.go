@@ -105,9 +105,10 @@ func (w *work) status(v View, id ID) (Status, error) {
 		}
 	}
 	slices.SortStableFunc(s.Unanswered, func(a, b Message) int { return a.At.Compare(b.At) })
-	hasOther := slices.ContainsFunc(w.jobs, func(j *job.Summary) bool { return !goesOnByItself(j) })
+	var timer *job.Summary // or questions; a wait of days must hide nothing else
 	for _, j := range w.jobs {
-		if hasOther && goesOnByItself(j) { // a wait of days must not hide what a person has to decide
+		if job.GoesOnByItself(j.Kind, j.State) {
+			timer = j
 			continue
 		}
 		s.Job = j.ID()
@@ -116,28 +117,35 @@ func (w *work) status(v View, id ID) (Status, error) {
 	if i := slices.IndexFunc(w.jobs, (*job.Summary).Taken); i >= 0 { // whatever else is open waits for the person too
 		s.Job, s.State, s.At = w.jobs[i].ID(), outcome.Waiting, timing.Later(s.At, w.jobs[i].Taking.At)
 	}
-	if s.State != "" || (parked.IsZero() && w.asking == nil) {
-		return s, nil
+
+	var err error
+	if s.State == "" && (!parked.IsZero() || w.asking != nil) {
+		err = w.noteLastTurn(v, &s, parked)
+	}
+	if s.State == "" && timer != nil {
+		s.Job = timer.ID()
+		s.note(outcome.Working, timer.Created)
 	}
 
-	c, found, err := lastTurn(v, id)
+	return s, err
+}
+
+// noteLastTurn adds to s the parked mail and the question that no later turn has outdated.
+func (w *work) noteLastTurn(v View, s *Status, parked time.Time) error {
+	c, found, err := lastTurn(v, s.ID)
 	switch {
 	case err != nil:
 	case !parked.IsZero() && (!found || c.At.Before(parked)):
 		s.note(outcome.Failed, parked)
 	case w.asking != nil:
 		var asks bool
-		if asks, err = stillAsks(v, id, c, w.asking.ID()); err == nil && asks {
+		if asks, err = stillAsks(v, s.ID, c, w.asking.ID()); err == nil && asks {
 			s.Asking = w.asking.ID()
 			s.note(outcome.Waiting, w.asking.Since)
 		}
 	}
 
-	return s, err
-}
-
-func goesOnByItself(j *job.Summary) bool {
-	return j.State == events.JobWaiting && !job.WaitsForPerson(j.Kind, j.State)
+	return err
 }
 
 // isOfJob reports whether a turn has replied for a job, or waits for that reply, which a view gets after the job has ended.

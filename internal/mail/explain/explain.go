@@ -60,6 +60,21 @@ func Explain(f WorkFacts) TurnExplanation {
 	return x
 }
 
+// CallsOf lists the calls of one of the work's turns, whether or not an explanation would list that turn.
+func (f WorkFacts) CallsOf(t TurnFacts) (calls []ExplainedCall) {
+	for _, a := range attemptsOf(f, t) {
+		calls = append(calls, a.Calls...)
+	}
+
+	return calls
+}
+
+// Listed returns the turns that an explanation lists. They share their memory with Turns.
+func (f WorkFacts) Listed() []TurnFacts {
+	from, to := f.listed()
+	return f.Turns[from:to]
+}
+
 func mailOf(t TurnFacts) ExplainedMail {
 	m, _ := t.mail()
 	if c := t.Completion; c != nil && c.Detail != nil {
@@ -186,7 +201,7 @@ func costOf(f WorkFacts) (_ ExplainedCost, usd []float64) {
 	for _, t := range f.Turns {
 		uses, all := t.uses()
 		uses = append(uses, use{t.JobID(), f.Jobs[t.JobID()].Used})
-		cost.Complete = cost.Complete && all && !f.sandboxUncounted(t)
+		cost.Complete = cost.Complete && all && !f.sandboxUncounted(t) && !f.lacksColleagues(t)
 
 		var own int64
 		for _, u := range uses {

@@ -10,12 +10,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-const (
-	// MaxListed is how many turns an explanation lists. Its cost covers the others too.
-	MaxListed = 50
-	// maxQuestions is how many questions one job can have.
-	maxQuestions = 32
-)
+// MaxListed is how many turns an explanation lists. Its cost covers the others too.
+const MaxListed = 50
 
 // A Lead is mail that a turn may have caused.
 type Lead struct {
@@ -38,24 +34,27 @@ func (t TurnFacts) Leads() (leads []Lead) {
 // asks returns whom the turn's job has asked. Without the job's record, only the call that began the job tells, and that
 // may have asked a person.
 func (t TurnFacts) asks() []events.JobAsk {
-	id := t.JobID()
-	switch {
-	case t.Job != nil:
+	if t.Job != nil {
 		return t.Job.Asks
-	case id == "":
-		return nil
 	}
+	call, _ := t.askingCall()
 
+	return askedIn(call)
+}
+
+// askingCall returns the call of ask or ask_all that began the turn's job.
+func (t TurnFacts) askingCall() (_ events.TurnStep, found bool) {
+	id := t.JobID()
 	for _, a := range slices.Backward(t.Attempts) {
 		for _, s := range a.Steps {
 			isAsk := s.Kind == events.StepCall && (s.Tool == "ask" || s.Tool == "ask_all")
-			if isAsk && bytes.Contains(s.Output, []byte(id)) {
-				return askedIn(s)
+			if isAsk && id != "" && bytes.Contains(s.Output, []byte(id)) {
+				return s, true
 			}
 		}
 	}
 
-	return nil
+	return events.TurnStep{}, false
 }
 
 func askedIn(call events.TurnStep) (asks []events.JobAsk) {
@@ -73,6 +72,23 @@ func askedIn(call events.TurnStep) (asks []events.JobAsk) {
 	}
 
 	return asks
+}
+
+// lacksColleagues reports whether a job that has expired has asked seats of which no turn is on record.
+func (f WorkFacts) lacksColleagues(t TurnFacts) bool {
+	call, found := t.askingCall()
+	if t.Job != nil || !found || call.Tool != "ask_all" {
+		return false
+	}
+
+	asks := askedIn(call)
+	for i, a := range asks {
+		if f.index(MailRef{a.To, job.QuestionID(t.JobID(), i)}) < 0 {
+			return true
+		}
+	}
+
+	return len(asks) == 0
 }
 
 // parents returns for each turn the id of the mail whose turn caused it, or "". That turn comes before it.
@@ -95,7 +111,7 @@ func (f WorkFacts) parents() []string {
 			note(lead.MailRef, t.ID)
 		}
 		if id := t.JobID(); id != "" && t.Job == nil { // the ids of its questions tell, even if nothing says whom it has asked
-			for n := range maxQuestions {
+			for n := range job.MaxQuestions {
 				note(MailRef{ID: job.QuestionID(id, n)}, t.ID)
 			}
 		}

@@ -86,7 +86,7 @@ func (in *Intake) result(ctx context.Context, w *work) (_ projections.Completion
 		if err == nil {
 			w.job = j.State
 		}
-		if w.job == events.JobWaiting && !job.WaitsForPerson(j.Kind, j.State) { // it goes on by itself
+		if job.GoesOnByItself(j.Kind, j.State) {
 			w.job = events.JobRunning
 		}
 		if w.job == events.JobStuck {

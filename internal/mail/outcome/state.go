@@ -75,7 +75,7 @@ var idleJobs = map[events.JobState]State{events.JobWaiting: Waiting, events.JobR
 
 // OfJob returns the state of work whose job is open. Work that waits for a time or for seats goes on by itself.
 func OfJob(kind events.JobKind, s events.JobState) State {
-	if s == events.JobWaiting && !job.WaitsForPerson(kind, s) {
+	if job.GoesOnByItself(kind, s) {
 		return Working
 	}
 	return cmp.Or(idleJobs[s], Working)

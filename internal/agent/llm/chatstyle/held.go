@@ -100,9 +100,11 @@ func (c *conversation) holderOf(o outcome) string {
 		return o.Job
 	}
 
-	for _, h := range slices.Backward(c.held) {
-		e := c.entries[h.result]
-		if e.call.Function.Name == "ask_all" && strings.HasPrefix(e.stored, "error: ") && c.lastUser() < h.result {
+	for _, h := range c.held {
+		var asked struct{ Questions []answer }
+		call := c.entries[h.result].call.Function
+		_ = json.Unmarshal([]byte(call.Arguments), &asked) // other calls have other arguments
+		if call.Name == "ask_all" && slices.EqualFunc(asked.Questions, o.Answers, func(q, a answer) bool { return q.To == a.To && q.Question == a.Question }) {
 			return h.job
 		}
 	}

@@ -53,7 +53,11 @@ const answers = `{"kind":"questions","outcome":"answered","answers":[{"to":"r1",
 
 func TestApprovedQuestionsGetTheAnswersOfTheirNextJob(t *testing.T) {
 	resume := line("", strings.ReplaceAll(finished(answers), "job-1a", "job-2b"))
-	check(t, render(writes("Hi"), calls("ask_all", `{}`), result(held), paused, resume), "user: Hi", "assistant: ask_all{}", `tool: *r1 answers: "A"*`)
+	asked := calls("ask_all", `{"questions":[{"to":"r1"},{"to":"r2"},{"to":"r3"}]}`)
+	check(t, render(writes("Hi"), asked, result(held), paused, resume), "user: Hi", "assistant: ask_all*", `tool: *r1 answers: "A"*`)
+
+	other := calls("ask_all", `{"questions":[{"to":"r1"}]}`)
+	check(t, render(writes("Hi"), other, result(held), paused, resume), "user: Hi", "assistant: ask_all*", waits, waiting, `user: *r1 answers: "A"*`)
 }
 
 func TestEachOutcomeOfAJob(t *testing.T) {

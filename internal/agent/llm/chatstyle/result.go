@@ -97,9 +97,9 @@ type outcome struct {
 
 // answer is what became of one question of ask_all.
 type answer struct {
-	To, Failed string
-	Reply      json.RawMessage
-	Cut        bool
+	To, Question, Failed string
+	Reply                json.RawMessage
+	Cut                  bool
 }
 
 func (a answer) line() string {

@@ -141,6 +141,7 @@ func (a ACP) attempt(ctx context.Context, req runner.Request, r *acpRun) (runner
 	if ctx.Err() != nil {
 		how = farewellTerminate
 	}
+	endIfStopped(ctx, proc, how)
 	open.Close()
 	cause := context.Cause(ctx) // a timeout while it exits takes nothing from its answer
 	alive := endProgram(ctx, proc, how)

@@ -234,6 +234,7 @@ func (c CLI) runOnce(ctx context.Context, req runner.Request, calls runner.Calls
 	if ctx.Err() != nil {
 		how = farewellTerminate
 	}
+	endIfStopped(ctx, proc, how)
 	open.Close()
 	alive := endProgram(ctx, proc, how)
 	if r.broke != nil { // no call is under way any more

@@ -169,6 +169,14 @@ func endProgram(ctx context.Context, c *subprocess.Child, how subprocess.Farewel
 	return c.End(ctx, how)
 }
 
+// endIfStopped ends a program that a person has stopped, without waiting for its call: a cancellation lets that finish. A later
+// endProgram waits for this end, and has its error.
+func endIfStopped(ctx context.Context, c *subprocess.Child, how subprocess.Farewell) {
+	if errors.Is(context.Cause(ctx), runner.ErrStoppedByPerson) {
+		_ = endProgram(ctx, c, how)
+	}
+}
+
 // start starts the program of a run.
 func (e Exec) start(ctx context.Context, req runner.Request) (*subprocess.Child, error) {
 	return e.startWith(ctx, req, e.wrote(req), e.refusals(req, steps.From(ctx)).Add)

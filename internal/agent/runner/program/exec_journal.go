@@ -99,7 +99,10 @@ func (c *programCalls) ahead(l Line) bool {
 // answer makes a call and writes its result. A program with a journal gets none if the call has to wait: it is ended, and a later
 // run gets that result.
 func (t *talk) answer(ctx context.Context, l Line) (_ verdict, over bool) {
+	stop := context.AfterFunc(ctx, func() { endIfStopped(ctx, t.child, farewellFenced) })
 	result, err := t.calls.answer(ctx, "", l)
+	stop()
+
 	switch {
 	case errors.Is(err, runner.ErrFenced):
 		return verdict{farewell: farewellFenced, err: func(Trace) error { return err }}, true

@@ -149,7 +149,7 @@ function Heading({ c, erase }: { c: ConversationStatus; erase: Props['erase'] })
   const name = titleOf(c)
   const sender = isSender(customer) ? customer : null
   const address = nameOf(sender ?? conversation)
-  const betweenTurns = !c.taking && (c.state === 'WORKING' || c.state === 'WAITING')
+  const betweenTurns = !c.taking && (c.state === 'WORKING' || c.state === 'WAITING' || (c.state === 'QUEUED' && !!c.job))
   const runs = conversation && may('OPERATE') && (betweenTurns || c.unanswered.some((m) => m.state === 'WORKING'))
   return (
     <>

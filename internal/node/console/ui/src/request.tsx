@@ -1,5 +1,6 @@
 // One request as a tree of turns, with what each has cost.
 import type { ComponentChildren, JSX } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
 import { Button } from './act'
 import { useAnswer } from './answer'
 import { gql } from './api'
@@ -45,7 +46,7 @@ function statusOf({ outcome, job }: ExplainedTurn): Status {
 
 const isOver = ({ outcome, job }: ExplainedTurn): boolean => ['done', 'failed', 'stopped', 'suspended'].includes(outcome ?? '') && (job?.state ?? 'ended') === 'ended'
 
-const maxListed = 50
+const hasUnlisted = ({ gaps }: TurnExplanation): boolean => gaps.some((gap) => gap.includes('more turns'))
 
 function totalOf({ usd, unpricedTokens, complete }: TurnExplanation['cost']): string {
   if (unpricedTokens) return usd ? `over ${dollars(usd)}` : 'no price'
@@ -53,10 +54,12 @@ function totalOf({ usd, unpricedTokens, complete }: TurnExplanation['cost']): st
 }
 
 function Tree({ handle, eventId }: Props): JSX.Element {
-  const { got, why, again } = useAnswer<{ explainTurn: TurnExplanation | null }>(explanation, { handle, eventId }, ended.value ? 0 : 3000)
+  const [settled, setSettled] = useState(false)
+  const { got, why, again } = useAnswer<{ explainTurn: TurnExplanation | null }>(explanation, { handle, eventId }, ended.value || settled ? 0 : 3000)
   const x = got?.explainTurn
   const depths = depthsOf(x?.turns ?? [])
-  const mayBeOpen = got && (!x?.answer.outcome || !x.turns.every(isOver) || x.turns.length === maxListed)
+  const mayBeOpen = got && (!x?.answer.outcome || !x.turns.every(isOver) || hasUnlisted(x))
+  useEffect(() => setSettled(!!got && !mayBeOpen), [got, mayBeOpen])
   return (
     <>
       <Unseen why={why} old={!!got} />

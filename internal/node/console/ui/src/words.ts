@@ -14,7 +14,8 @@ export function clock(at: number | string, parts: Intl.DateTimeFormatOptions = {
   const t = new Date(at)
   const time = t.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', ...parts, hourCycle: 'h23' })
   if (t.toDateString() === new Date().toDateString()) return time
-  return `${t.toLocaleDateString([], { month: 'short', day: 'numeric' })} ${time}`
+  const year = t.getFullYear() > new Date().getFullYear() ? 'numeric' : undefined
+  return `${t.toLocaleDateString([], { year, month: 'short', day: 'numeric' })} ${time}`
 }
 
 /** lostInWords says which time a restore lost. */
