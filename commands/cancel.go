@@ -29,9 +29,12 @@ func (s *Shell) CancelChain(ctx context.Context, chain, reason, by string) (r ev
 			return err
 		}
 		stored, err := s.log.Append(ctx, events.StreamFleet, w)
+		if err != nil {
+			return err
+		}
 		r = events.Recorded{Stream: events.StreamFleet, Seq: stored.Seq, Meta: m, Event: e}
 
-		return err
+		return nil
 	})
 
 	return r, err

@@ -38,7 +38,8 @@ func (m mutationResolver) CancelWork(ctx context.Context, handle, eventID string
 		return nil, model.Unavailablef("only a running node can cancel work")
 	}
 
-	q, mail := queryResolver(m), explain.MailRef{Handle: handle, ID: eventID}
+	q := queryResolver(m)
+	mail := explain.MailRef{Handle: handle, ID: eventID}
 
 	return m.carryOut(ctx, asked(reason, dryRun), func(ctx context.Context, by operation.Act) (Done, error) {
 		work, err := q.findWork(ctx, mail)
@@ -100,9 +101,12 @@ func (q queryResolver) findWork(ctx context.Context, mail explain.MailRef) (work
 	}
 
 	waiting, err := q.waitingChains(ctx, mail)
+	if err != nil {
+		return work, err
+	}
 	work.chains = append(work.chains, waiting...)
 
-	return work, err
+	return work, nil
 }
 
 // addTurns adds the chains of all mail that has shared one of the turns, or has joined one of their jobs.
@@ -160,7 +164,7 @@ func (w *foundWork) addCalls(ctx context.Context, f explain.WorkFacts) {
 	}
 
 	w.done.Calls = visible(ctx, w.done.Calls, func(c *model.CancelledCall) string { return c.Handle })
-	lacksCalls := func(t explain.TurnFacts) bool { return t.Erased() || t.OnRecord() && !t.Whole() && t.Forgotten }
+	lacksCalls := func(t explain.TurnFacts) bool { return t.Erased() || (t.OnRecord() && !t.Whole() && t.Forgotten) }
 	w.done.Incomplete = f.More || slices.ContainsFunc(f.Turns, lacksCalls)
 }
 

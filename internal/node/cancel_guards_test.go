@@ -112,7 +112,7 @@ func TestWithoutAViewTheLeaderKnowsOfCancellations(t *testing.T) {
 
 		conn := f.Conn.Peer()
 		defer conn.Close()
-		c := cancellation.New(cancellation.Deps{Views: a.Views, Shell: commands.New(broker.NewLog(conn), f.Subjects, f.Boot("b"))})
+		c := cancellation.New(t.Context(), cancellation.Deps{Views: a.Views, Shell: commands.New(broker.NewLog(conn), f.Subjects, f.Boot("b"))})
 		for chain, want := range map[string]string{"doomed": cancelledByOps.why, "spared": ""} {
 			if why, err := c.Why(chain); err != nil || why != want {
 				t.Errorf("%s: got %q, %v, want %q", chain, why, err, want)

@@ -79,7 +79,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireLearning(memories, jobs),
 		n.wireRetirement(retirer, jobs),
 		n.wireAskTimeout(jobs, meter),
-		n.wireCancellation(jobs),
+		n.wireCancellation(ctx, jobs),
 		n.wireRuleChecks(jobs, servers),
 		n.wireReviews(servers, draftRunner, estate),
 		n.wireSchedules(posture),

@@ -14,8 +14,8 @@ import (
 )
 
 // wireCancellation lets operators cancel a request, and keeps its work from going on.
-func (n *Node) wireCancellation(jobs *jobhost.Host) module {
-	c := cancellation.New(cancellation.Deps{
+func (n *Node) wireCancellation(ctx context.Context, jobs *jobhost.Host) module {
+	c := cancellation.New(ctx, cancellation.Deps{
 		Self: n.self, Bus: n.bus, Shell: n.shell, Views: n.Views, Jobs: jobs, Mail: newInboxReader(n), Log: n.Log,
 		Inboxes: func() *turn.Inboxes { return n.inboxes },
 		Holder:  erasing{n: n}.Holder,

@@ -48,7 +48,7 @@ func (w *Worker) whyUnread(m events.Mail) (string, error) {
 func (b *mailbox) skipCancelled(ctx context.Context, all []trigger, read []uint64) (rest []trigger, v disposition) {
 	for _, t := range all {
 		why, err := b.worker.whyUnread(t.mail)
-		if why != "" {
+		if err == nil && why != "" {
 			err = b.worker.completeCancelled(ctx, b.m.Tenure, t, why)
 		}
 		if err != nil {
@@ -136,7 +136,7 @@ func (w *Worker) stopIfCancelled(f *flight) (bool, error) {
 	}
 
 	why, err := w.WhyCancelled(f.chains...)
-	if why == "" {
+	if err != nil || why == "" {
 		return false, err
 	}
 	f.cancelled.Store(&why)

@@ -330,11 +330,13 @@ func (w *Worker) fence(t *Turn) error {
 		return nil
 	}
 
-	switch cancelled, err := w.stopIfCancelled(t.flight); {
-	case cancelled, t.flight.halted.Load():
-		return fmt.Errorf("%w: %w", runner.ErrFenced, runner.ErrStoppedByPerson)
-	case err != nil:
+	halted := t.flight.halted.Load()
+	cancelled, err := w.stopIfCancelled(t.flight)
+	if err != nil && !halted {
 		return fmt.Errorf("%w: %w", runner.ErrFenced, err)
+	}
+	if halted || cancelled {
+		return fmt.Errorf("%w: %w", runner.ErrFenced, runner.ErrStoppedByPerson)
 	}
 
 	return nil

@@ -103,6 +103,8 @@ func difference(path string, want, got any) error {
 		}
 	case strings.HasSuffix(path, ".outcome") && (want == "RUNNING" && got == "UNKNOWN" || want == "running" && got == "unknown"):
 		// Only its node knows that a call without a result still runs.
+	case strings.Contains(path, ".explainTurn.turns.") && want == "running" && got == nil:
+		// The same holds for a turn.
 	case !reflect.DeepEqual(want, got):
 		a, _ := json.Marshal(want) // both were JSON
 		b, _ := json.Marshal(got)

@@ -10,7 +10,7 @@ import (
 // helpGroups are the headings of the program's help. A command that is in none is listed last.
 var helpGroups = []struct{ title, commands string }{
 	{"Setup", "dev init run ready open company rehearse config provider slack integration"},
-	{"Work", "send conversation inbox job turn call schedule usage memory sender erase erasure"},
+	{"Work", "send conversation inbox job turn work call schedule usage memory sender erase erasure"},
 	{"Shared Record", "task page file search estate retention"},
 	{"Fleet", "fleet node seat saga mailbox duty server"},
 	{"History", "event audit archive replay backup"},

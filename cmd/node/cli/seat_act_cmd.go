@@ -111,7 +111,8 @@ func (c *cli) seatCommandOf(verb, short, long, example string, fill func(*seatVe
 	cmd := &cobra.Command{
 		Use: verb + " HANDLE", Short: short, Long: long, Example: example, Args: oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			handle, all := cmp.Or(args...), len(args) == 0 // only "stop --all" names no seat
+			handle := cmp.Or(args...)
+			all := len(args) == 0 // only "stop --all" names no seat
 			if err := validName(handle); err != nil && !all {
 				return err
 			}

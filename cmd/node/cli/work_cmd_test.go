@@ -26,10 +26,10 @@ func TestCancelAndStop(t *testing.T) {
 		code        int
 		want, asked string // patterns
 	}{
-		"calls":      {"work cancel lead m --reason r", "y\n", []string{done(paid)}, exitcode.Fine, `call +pays: bank__pay \{"eur":9\}, made`, `cancelWork.*"eventId":"m"`},
+		"calls":      {"work cancel lead m --reason r", "y\n", []string{done(paid)}, exitcode.Fine, `call +pays: bank__pay \{"eur":9\}, made`, `"eventId":"m","handle":"lead","reason":"r"`},
 		"no calls":   {"work cancel lead m --reason r --yes", "", []string{done(`,"cancelled":{"calls":[]}`)}, exitcode.Fine, `none were made`, ""},
 		"incomplete": {"work cancel lead m --reason r --yes", "", []string{done(`,"cancelled":{"incomplete":true}`)}, exitcode.Fine, `some may be missing`, ""},
-		"dry run":    {"work cancel lead m --dry-run", "", []string{done(would + paid)}, exitcode.Fine, `would +end it\ncall +pays`, `cancelled \{.*"dryRun":true`},
+		"dry run":    {"work cancel lead m --dry-run", "", []string{done(would + paid)}, exitcode.Fine, `would +end it\ncall +pays`, `"dryRun":true`},
 		"declined":   {"work cancel lead m --reason r", "n\n", nil, exitcode.Failed, `cancel the work of mail "m" of seat lead\? `, ""},
 		"refused":    {"work cancel lead m --reason r --yes", "", []string{refused}, exitcode.Failed, `UNKNOWN_MAIL`, ""},
 		"no reason":  {"work cancel lead m", "", nil, exitcode.Usage, `--reason is missing`, ""},
@@ -38,7 +38,7 @@ func TestCancelAndStop(t *testing.T) {
 		"between turns": {"seat stop a --conversation c --yes", "", []string{done(`,"turn":{"state":"NONE","detail":"cancelled"}`)}, exitcode.Fine, `none runs\nwork +cancelled`, ""},
 		"all": {
 			"seat stop --all", "y\n", []string{seats, done(""), done(""), none, none}, exitcode.Fine,
-			`pause 2 seats\? .*stop seat a.*stop seat b`, `pauseSeat.*"handle":"a".*"stopTurn":true.*pauseSeat.*"handle":"b".*pausedTurn`,
+			`pause 2 seats\? .*stop seat a.*stop seat b`, `"a",[^}]*"stopTurn":true.*"b",[^}]*"stopTurn":true.*"a","position"`,
 		},
 		"all but one":       {"seat stop --all --yes", "", []string{seats, refused, done(""), none}, exitcode.Failed, `stop seat b.*seat a may not be stopped`, ""},
 		"all, dry run":      {"seat stop --all --dry-run", "", []string{seats, done(would), done(would)}, exitcode.Fine, `end it.*end it`, `"dryRun":true.*"dryRun":true`},
@@ -47,10 +47,11 @@ func TestCancelAndStop(t *testing.T) {
 		"all, conversation": {"seat stop --all --conversation c", "", nil, exitcode.Usage, `belongs to one seat`, ""},
 		"no seat":           {"seat stop", "", nil, exitcode.Usage, `handle`, ""},
 	} {
-		node, c := newRecordedNode(t), program()
+		node := newRecordedNode(t)
 		for _, body := range tc.replies {
 			node.replies = append(node.replies, reply{200, body, false})
 		}
+		c := program()
 		c.terminal = func() bool { return true }
 
 		var out bytes.Buffer

@@ -62,8 +62,6 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 		a.blockChanged(rec, e.Digest, true)
 	case events.SenderUnblocked:
 		a.blockChanged(rec, e.Digest, false)
-	case events.ChainCancelled:
-		a.cancelled(e)
 	case events.EstateAnchored:
 		a.anchored(e)
 	case events.ObjectsCollected:
@@ -75,7 +73,7 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 	return true
 }
 
-// judgeProofs is judgeFleet for the events that prove something: the end of a process or a pulse, and those of the archive.
+// judgeProofs is judgeFleet for the events that prove something: the end of a process, a pulse or a chain, and those of the archive.
 func (a *Auditor) judgeProofs(rec events.Recorded) bool {
 	switch e := rec.Event.(type) {
 	case events.NodeEnded:
@@ -86,6 +84,8 @@ func (a *Auditor) judgeProofs(rec events.Recorded) bool {
 		a.attested(rec, e)
 	case events.CallConcluded:
 		a.concluded(rec, e)
+	case events.ChainCancelled:
+		a.cancelled(e)
 	case events.ArchiveSealed:
 		a.sealed(rec, e)
 	default:

@@ -58,12 +58,15 @@ type Deps struct {
 // A Canceller is one node's side of cancellations. It is safe for concurrent use.
 type Canceller struct {
 	Deps
-	heard sync.Map      // why, by the token of the chain; the view may not have these yet
-	news  chan struct{} // one slot
+	lasting context.Context // for Why, whose callers have none
+	heard   sync.Map        // why, by the token of the chain; the view may not have these yet
+	news    chan struct{}   // one slot
 }
 
 // New returns a Canceller. Call Serve before the bus runs.
-func New(d Deps) *Canceller { return &Canceller{Deps: d, news: make(chan struct{}, 1)} }
+func New(ctx context.Context, d Deps) *Canceller {
+	return &Canceller{Deps: d, lasting: context.WithoutCancel(ctx), news: make(chan struct{}, 1)}
+}
 
 // Observe is told of the events that the node reads. It does not block.
 func (c *Canceller) Observe(event events.Event) {
@@ -90,17 +93,18 @@ func (c *Canceller) Why(chain string) (why string, _ error) {
 
 	unread := c.Views.View(func(v projections.View) error {
 		row, cancelled, err := v.Cancellation(token)
-		if cancelled {
-			why = job.WhyCancelled(row.By, row.Reason)
+		if err != nil || !cancelled {
+			return err
 		}
+		why = job.WhyCancelled(row.By, row.Reason)
 
-		return err
+		return nil
 	})
 	if unread == nil {
 		return why, nil
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
+	ctx, cancel := context.WithTimeout(c.lasting, askTimeout)
 	defer cancel()
 	r, err := c.Shell.Cancellation(ctx, chain)
 	if err != nil {
@@ -192,11 +196,13 @@ func (c *Canceller) Cancel(ctx context.Context, by operation.Act, chains, seats 
 func (c *Canceller) StopConversation(ctx context.Context, by operation.Act, seat string, epoch uint64, conversation string) (_ turn.PauseFound, cancelled bool, _ error) {
 	found, err := c.Inboxes().CancelConversation(ctx, seat, epoch, conversation, func(running []string) error {
 		position, err := c.record(ctx, by, append(running, c.Jobs.OpenChains(seat, conversation)...))
-		if cancelled = position > 0; cancelled {
-			_ = c.sweep(ctx) // Run insists
+		if err != nil || position == 0 {
+			return err
 		}
+		cancelled = true
+		_ = c.sweep(ctx) // Run insists
 
-		return err
+		return nil
 	})
 
 	return found, cancelled, err

@@ -79,21 +79,21 @@ func (s *seat) cancel(ctx context.Context, key, why string) error {
 // unlessCancelled returns j, which records a new launch, or its end if nothing may be launched for it any more.
 func (s *seat) unlessCancelled(j job.Record) (job.Record, error) {
 	why, err := s.whyCancelled(j)
-	if why != "" {
-		j = job.End(j, events.JobCancelled, why, utcNow())
+	if err != nil || why == "" {
+		return j, err
 	}
 
-	return j, err
+	return job.End(j, events.JobCancelled, why, utcNow()), nil
 }
 
 // refuseCancelled refuses a decision that would let cancelled work go on, in the moment before its job has ended.
 func (s *seat) refuseCancelled(j job.Record, d job.Decision) error {
 	why, err := s.whyCancelled(j)
-	if why != "" && d.Verb != job.Cancel {
-		return errcode.New(errcode.WrongState, "the work of %s was %s", j.ID(), why)
+	if err != nil || why == "" || d.Verb == job.Cancel {
+		return err
 	}
 
-	return err
+	return errcode.New(errcode.WrongState, "the work of %s was %s", j.ID(), why)
 }
 
 // endContinuation ends the wait for another seat's answer, in the background. The record goes last, so the seat's next holder
@@ -138,7 +138,8 @@ func (s *seat) tellStopped(ctx context.Context, j job.Record, why string) error 
 
 // stoppedResult returns the completion of the mail that would have continued the work of j.
 func stoppedResult(t commands.Tenure, j job.Record, why string) events.TurnCompleted {
-	id, mailType := job.FinishedID(j.ID()), events.JobFinished
+	id := job.FinishedID(j.ID())
+	mailType := events.JobFinished
 	if job.TraitsOf(j.Kind).Hidden {
 		id = j.Awaits
 		mailType = events.A2AMessage
@@ -167,7 +168,7 @@ func (h *Host) StopUnheld(ctx context.Context, shell *commands.Shell, t commands
 
 	for _, j := range jobs {
 		why, err := h.whyCancelled(j)
-		if why != "" {
+		if err == nil && why != "" {
 			err = shell.Complete(ctx, t, stoppedResult(t, j, why))
 		}
 		if err != nil {

@@ -50,10 +50,7 @@ func (o *Operator) would(ctx context.Context, op operation.Operation) (string, e
 		}
 		return o.wouldPause(op.Handle, ends+"hold its mail until it is resumed", ends+"pause it anew; it is paused already")
 	case operation.StopConversation:
-		if o.Shell.Level() >= level.Seven {
-			return fmt.Sprintf("%s: cancel the open work of conversation %q on all seats, and pause nothing", op.Handle, op.Conversation), nil
-		}
-		return fmt.Sprintf("%s: end the turn that runs in conversation %q, if there is one, and pause nothing", op.Handle, op.Conversation), nil
+		return o.wouldStop(op), nil
 	case operation.ResumeSeat:
 		return o.wouldPause(op.Handle, "change nothing: it is not paused", "run the mail that is held")
 	case operation.RetireMailbox:
@@ -80,6 +77,14 @@ func (o *Operator) would(ctx context.Context, op operation.Operation) (string, e
 	default:
 		panic(fmt.Sprintf("operators cannot ask for %T", op))
 	}
+}
+
+func (o *Operator) wouldStop(op operation.StopConversation) string {
+	if o.Shell.Level() >= level.Seven {
+		return fmt.Sprintf("%s: cancel the open work of conversation %q on all seats, and pause nothing", op.Handle, op.Conversation)
+	}
+
+	return fmt.Sprintf("%s: end the turn that runs in conversation %q, if there is one, and pause nothing", op.Handle, op.Conversation)
 }
 
 func (o *Operator) wouldNode(id, format string) (would string, err error) {
