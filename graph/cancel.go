@@ -18,8 +18,8 @@ import (
 
 // canceller cancels chains; *cancellation.Canceller does.
 type canceller interface {
-	// Cancel returns the position in FLEET from which the chains are cancelled. Their work may wait at the given seats.
-	Cancel(ctx context.Context, by operation.Act, chains, seats []string) (position uint64, _ error)
+	// Cancel returns the position in FLEET from which the chains are cancelled, and whether all of the seats have ended their work.
+	Cancel(ctx context.Context, by operation.Act, chains, seats []string) (position uint64, settled bool, _ error)
 }
 
 // foundWork is what is known of the work that some mail belongs to.
@@ -27,6 +27,14 @@ type foundWork struct {
 	chains []string // none if the mail is not known
 	seats  []string // on which it may be open, the mail's own first
 	done   model.CancelledWork
+}
+
+// covers reports whether a later look has found no further chain or seat.
+func (w foundWork) covers(later foundWork) bool {
+	isNew := func(known []string) func(string) bool {
+		return func(s string) bool { return !slices.Contains(known, s) }
+	}
+	return !slices.ContainsFunc(later.chains, isNew(w.chains)) && !slices.ContainsFunc(later.seats, isNew(w.seats))
 }
 
 // CancelWork cancels the work that some mail belongs to.
@@ -42,9 +50,10 @@ func (m mutationResolver) CancelWork(ctx context.Context, handle, eventID string
 	mail := explain.MailRef{Handle: handle, ID: eventID}
 
 	return m.carryOut(ctx, asked(reason, dryRun), func(ctx context.Context, by operation.Act) (Done, error) {
-		work, err := q.findWork(ctx, mail)
+		hurried := !by.DryRun // no silent holder may delay the cancellation
+		work, err := q.findWork(ctx, mail, hurried)
 		if err == nil && len(work.chains) == 0 { // it may have left the inbox after the view was read
-			work, err = q.findWork(ctx, mail)
+			work, err = q.findWork(ctx, mail, hurried)
 		}
 		if err != nil {
 			return Done{}, err
@@ -53,21 +62,34 @@ func (m mutationResolver) CancelWork(ctx context.Context, handle, eventID string
 			return Done{}, q.unknownWork(handle)
 		}
 
-		position, err := m.deps.Canceller.Cancel(ctx, by, work.chains, work.seats)
+		position, settled, err := m.deps.Canceller.Cancel(ctx, by, work.chains, work.seats)
 		if err != nil {
 			return Done{}, err
 		}
-		if !by.DryRun { // its turns may have made calls until now
-			now, err := q.findWork(ctx, mail)
-			if err == nil {
-				work.done = now.done
-			} else {
-				work.done.Incomplete = true
-			}
+		if !by.DryRun {
+			work.done = m.cancelRest(ctx, by, mail, work)
+			work.done.Incomplete = work.done.Incomplete || !settled
 		}
 
 		return Done{Position: position, Cancelled: &work.done, Would: fmt.Sprintf("%s: cancel the work of mail %q on all seats", handle, eventID)}, nil
 	})
+}
+
+// cancelRest looks at cancelled work again, and returns what it has done. Until the cancellation was recorded, the work may have made
+// calls, reached further seats, or shared a turn with other mail.
+func (m mutationResolver) cancelRest(ctx context.Context, by operation.Act, mail explain.MailRef, known foundWork) model.CancelledWork {
+	now, err := queryResolver(m).findWork(ctx, mail, false)
+	if err != nil {
+		known.done.Incomplete = true
+		return known.done
+	}
+
+	if !known.covers(now) {
+		_, settled, err := m.deps.Canceller.Cancel(ctx, by, now.chains, now.seats)
+		now.done.Incomplete = now.done.Incomplete || err != nil || !settled
+	}
+
+	return now.done
 }
 
 // unknownWork refuses mail of which nothing is on record.
@@ -77,25 +99,38 @@ func (q queryResolver) unknownWork(handle string) error {
 		return errcode.New(errcode.UnknownSeat, "the company has no seat %q; `tenure seat ls` lists its seats", handle)
 	}
 
-	return errcode.New(errcode.UnknownMail, "seat %q has no record of that mail; `tenure turn ls %[1]s` and `tenure inbox ls %[1]s` list the ids", handle)
+	return errcode.New(errcode.UnknownMail, "seat %q has no record of that mail; `tenure turn ls %[1]s` and `tenure inbox ls %[1]s` list the ids. For work that has waited for weeks, give the id of its job from `tenure job ls`", handle)
 }
 
 // findWork reads the records of the work, and the inbox if they do not have the end of the mail's own turn.
-func (q queryResolver) findWork(ctx context.Context, mail explain.MailRef) (work foundWork, err error) {
+func (q queryResolver) findWork(ctx context.Context, mail explain.MailRef, hurried bool) (work foundWork, err error) {
 	work = foundWork{seats: []string{mail.Handle}, done: model.CancelledWork{Calls: []*model.CancelledCall{}}}
-	g := &gathering{queryResolver: q, seen: map[explain.MailRef]bool{}, hasSteps: q.deps.Records != nil}
+	if _, isJob := events.JobKey(mail.ID); isJob && q.deps.Jobs != nil { // a job can outlast the records of its mail
+		j, err := q.deps.Jobs.Get(ctx, mail.Handle, mail.ID)
+		if err != nil && !errcode.Is(err, errcode.UnknownJob) {
+			return work, err
+		}
+		if j.Taking == nil && len(j.Mail) > 0 && j.Baggage.Chain != "" {
+			work.chains = []string{j.Baggage.Chain}
+			mail.ID = cmp.Or(j.Mail[0].EventIDs...)
+		}
+	}
+
+	g := &gathering{queryResolver: q, seen: map[explain.MailRef]bool{}, hasSteps: q.deps.Records != nil, hurried: hurried}
 	unread := q.deps.withReading(ctx, func(ctx context.Context, r *reading) {
 		if err = g.work(ctx, mail); err == nil {
 			err = r.read(ctx, func(r projections.Reader) error { return work.addTurns(r, g.facts) })
+		}
+		if !hurried {
+			g.recallCalls(ctx, g.facts.Turns)
 		}
 	})
 	if err := cmp.Or(err, unread); err != nil {
 		return work, err
 	}
 
-	if len(g.facts.Turns) > 0 {
-		work.addCalls(ctx, g.facts)
-	}
+	work.addCalls(ctx, g.facts)
+	work.done.Incomplete = work.done.Incomplete || (len(work.chains) > 0 && len(g.facts.Turns) == 0)
 	if own := g.asked; own.Completion != nil || own.Parked != nil || own.Kept != nil {
 		return work, nil
 	}
@@ -128,7 +163,7 @@ func (w *foundWork) addTurns(r projections.Reader, f explain.WorkFacts) error {
 		case t.Kept != nil:
 			w.chains = append(w.chains, t.Kept.Baggage.Chain)
 		case p != nil:
-			w.chains = append(w.chains, events.Mail{Handle: p.Handle, ID: p.EventID, Baggage: events.Baggage{Chain: p.Chain}}.ChainAt(p.MailSeq))
+			w.chains = append(w.chains, p.ChainOfWork())
 		}
 		for _, a := range t.Attempts {
 			w.chains = append(w.chains, a.Chains...)
@@ -153,12 +188,10 @@ func (w *foundWork) addTurns(r projections.Reader, f explain.WorkFacts) error {
 
 // addCalls lists the calls that the caller may see.
 func (w *foundWork) addCalls(ctx context.Context, f explain.WorkFacts) {
-	for _, t := range explain.Explain(f).Turns {
-		for _, a := range t.Attempts {
-			for _, c := range a.Calls {
-				if c.Outcome != string(events.CallRefused) {
-					w.done.Calls = append(w.done.Calls, &model.CancelledCall{Handle: t.Handle, Tool: c.Tool, Arguments: c.Arguments, Outcome: c.Outcome})
-				}
+	for _, t := range f.Turns {
+		for _, c := range f.CallsOf(t) {
+			if c.Outcome != string(events.CallRefused) {
+				w.done.Calls = append(w.done.Calls, &model.CancelledCall{Handle: t.Handle, Tool: c.Tool, Arguments: c.Arguments, Outcome: c.Outcome})
 			}
 		}
 	}

@@ -271,6 +271,6 @@ func operationCosts(c *generated.ComplexityRoot) {
 	c.Mutation.FenceSeat = func(int, string, *bool, string) int { return costMail }
 	c.Mutation.PauseSeat = func(int, string, *bool, *bool, string) int { return costMail }
 	c.Mutation.StopConversation = func(int, string, string, *bool, string) int { return costMail }
-	c.Mutation.CancelWork = func(int, string, string, *bool, string) int { return costMail }
+	c.Mutation.CancelWork = func(int, string, string, *bool, string) int { return 3 * costDocument } // it explains the work
 	c.Mutation.ResumeSeat = func(int, string, *bool, string) int { return costMail }
 }

@@ -19,3 +19,8 @@ func cancelChain(rows Rows, e events.ChainCancelled) error {
 func (v View) Cancellation(token string) (c Cancellation, cancelled bool, err error) {
 	return get[Cancellation](v.rows, keyCancellations+token)
 }
+
+// ChainOfWork returns the chain that the parked mail belongs to, also if it has begun that chain.
+func (p Parked) ChainOfWork() string {
+	return events.Mail{Handle: p.Handle, ID: p.EventID, Baggage: events.Baggage{Chain: p.Chain}}.ChainAt(p.MailSeq)
+}

@@ -10809,7 +10809,7 @@ type Query {
     "Cursor after which the list goes on."
     after: String
   ): JobConnection!
-  "The jobs in which a person has to act, newest first: those that are WAITING or STUCK, without the conversations in which she owes no answer."
+  "The jobs in which a person has to act, newest first: those that are WAITING or STUCK, without timers, questions to seats, and the conversations in which she owes no answer."
   jobsForPeople(
     "Only the jobs of this seat."
     handle: ID
@@ -12017,7 +12017,7 @@ type Accepted {
 type CancelledWork {
   "Its calls that were not refused, turn by turn. A token that is limited to seats gets only those of its seats."
   calls: [CancelledCall!]!
-  "Whether calls may be missing, because the work has too many turns or their records are incomplete."
+  "Whether calls may be missing, because the work has too many turns, their records are incomplete, or a seat has not confirmed the cancellation yet."
   incomplete: Boolean!
 }
 
@@ -13051,7 +13051,7 @@ type TurnExplanation {
   mail: ExplainedMail!
   "At most 50, each after the turn that caused it."
   turns: [ExplainedTurn!]!
-  "Of these turns."
+  "Of the whole work, up to 1,000 turns and 64 MiB of their records."
   cost: ExplainedCost!
   "What came of the mail."
   answer: ExplainedAnswer!

@@ -319,7 +319,7 @@ type CancelledCall struct {
 type CancelledWork struct {
 	// Its calls that were not refused, turn by turn. A token that is limited to seats gets only those of its seats.
 	Calls []*CancelledCall `json:"calls"`
-	// Whether calls may be missing, because the work has too many turns or their records are incomplete.
+	// Whether calls may be missing, because the work has too many turns, their records are incomplete, or a seat has not confirmed the cancellation yet.
 	Incomplete bool `json:"incomplete"`
 }
 

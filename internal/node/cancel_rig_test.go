@@ -3,6 +3,7 @@ package node_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -160,6 +161,11 @@ func (d *cancelTeam) Run(ctx context.Context, req runner.Request, calls runner.C
 			_, err = calls.Call(ctx, "", verb, []byte(`{"reason":"hard"}`))
 		case "pay":
 			_, err = calls.Call(ctx, "", "shop__pay", fmt.Appendf(nil, `{"why":%q}`, who))
+		case "fail":
+			err = errors.New("the agent fails")
+		case "park":
+			d.note(who + " parked")
+			err = &runner.WaitError{Why: "no room", Limit: 1}
 		case "hang":
 			select {
 			case <-d.release:

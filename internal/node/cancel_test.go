@@ -161,6 +161,41 @@ func TestACallUnderWayFinishesAndIsRecorded(t *testing.T) {
 	})
 }
 
+func TestWorkThatPaysOnAnAnswerEndsAfterItsCall(t *testing.T) {
+	inCancelTeam(t, level.Max, func(d *cancelTeam) {
+		d.payFor.Store(int64(10 * time.Second))
+		d.order("lead", "m", "a", "ask clerk nothing")
+		d.cancel("lead", "m", "")
+		d.api("GET /seats/lead/completions/m?follow=true", "", "404")
+
+		d.Advance(10 * time.Second)
+		d.expectCancelled("lead", "m")
+		d.expectNotes("a: lead woke", "a: lead paid")
+	})
+}
+
+func TestCancelTakesTheIDOfAJob(t *testing.T) {
+	inCancelTeam(t, level.Max, func(d *cancelTeam) {
+		d.order("lead", "m", "a", "send clerk hang; wait")
+		d.cancel("lead", d.waitingJob(), `"tool":"send"`)
+		d.expectCancelled("lead", "m")
+		d.expectNotes("a+: clerk stopped")
+	})
+}
+
+func TestAReplayOfAllParkedMailLeavesOutCancelledWork(t *testing.T) {
+	inCancelTeam(t, level.Max, func(d *cancelTeam) {
+		d.order("idle", "doomed", "a", "park")
+		d.order("idle", "spared", "b", "park")
+		d.expectNotes("a: idle parked", "b: idle parked")
+		d.cancel("idle", "doomed", "")
+
+		d.graphql(`mutation {replayParked(handle: "idle", reason: "r") {__typename}}`, "Accepted")
+		d.Advance(5 * time.Second)
+		d.expectNotes("b: idle parked")
+	})
+}
+
 func TestMailThatSharedATurnIsCancelledTogether(t *testing.T) {
 	inCancelTeam(t, level.Max, func(d *cancelTeam) {
 		d.pause("lead")
@@ -251,6 +286,7 @@ func TestStopOfAConversationCancelsItsWorkBetweenTurns(t *testing.T) {
 		d.order("lead", "other", "b", "ask clerk hang")
 		for _, c := range []struct{ id, script, seat, state string }{
 			{"running", "hang", "lead", "STOPPED"},
+			{"retried", "fail", "lead", "NONE"},
 			{"job", "wait", "lead", "NONE"},
 			{"question", "ask away Well?", "lead", "NONE"},
 			{"colleague", "ask clerk hang", "clerk", "STOPPED"},

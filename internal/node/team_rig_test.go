@@ -23,8 +23,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/node"
 )
 
-// teamDoc takes further keys of the company, and of both leads.
-const teamDoc = `company: {name: Team%s}
+// leadsDoc takes further keys of the company, and of both leads.
+const leadsDoc = `company: {name: Team%s}
 roles:
   - {handle: ada, kind: human}
   - {handle: plain, runner: {exec: [plain]}%[2]s}
@@ -47,7 +47,7 @@ func inTeam(t *testing.T, companyKeys, leadKeys string, test func(*testing.T, *t
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		d := &team{frontDesk: &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t, doc: fmt.Sprintf(teamDoc, companyKeys, leadKeys)}}
+		d := &team{frontDesk: &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t, doc: fmt.Sprintf(leadsDoc, companyKeys, leadKeys)}}
 		d.start([]byte(d.doc))
 		test(t, d)
 		d.Advance(time.Second)

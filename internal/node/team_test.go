@@ -311,6 +311,15 @@ func TestAProgramThatCannotRepeatItsCallDoesNotWaitForEver(t *testing.T) {
 	}
 }
 
+func TestCancelListsACallBehindMoreTurnsThanAnExplanationHas(t *testing.T) {
+	inTeam(t, "", "", func(_ *testing.T, d *team) {
+		many := askAll(slices.Repeat([]string{"r1 a"}, 30)...)
+		d.order("lead", "m", many, many, payPaper, waitFor(60))
+		d.graphql(cancelMutation("lead", "m", ""), `"tool":"bank__pay","outcome":"made".*"incomplete":false`)
+		d.expect("lead", "m", "stopped ")
+	})
+}
+
 func TestTimersAndQuestionsSurviveARestore(t *testing.T) {
 	inEachLead(t, "", func(d *team, lead string) {
 		d.order(lead, "later", waitFor(600))

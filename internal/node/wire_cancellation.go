@@ -19,7 +19,12 @@ func (n *Node) wireCancellation(ctx context.Context, jobs *jobhost.Host) module 
 		Self: n.self, Bus: n.bus, Shell: n.shell, Views: n.Views, Jobs: jobs, Mail: newInboxReader(n), Log: n.Log,
 		Inboxes: func() *turn.Inboxes { return n.inboxes },
 		Holder:  erasing{n: n}.Holder,
+		Awake:   n.awake,
 		Borrow: func(ctx context.Context, seat string, work func(context.Context, *commands.Shell, commands.Tenure) error) error {
+			if !(erasing{n: n}).IsSeat(seat) { // its retirement ends its work
+				return nil
+			}
+
 			return n.borrow(ctx, seat, events.ReasonCancellation, func(ctx context.Context, shell *commands.Shell, lease borrow.Lease) error {
 				return work(ctx, shell, lease.Tenure)
 			})

@@ -204,6 +204,7 @@ func (x *Inboxes) CancelConversation(ctx context.Context, handle string, epoch u
 		chains = append(chains, f.chains...)
 	}
 	if err := cancel(chains); err != nil {
+		halt(found) // that needs no event log
 		return PauseFound{}, err
 	}
 	if len(found) == 0 {

@@ -115,10 +115,7 @@ func (x *Inboxes) StopErased(ctx context.Context) error {
 		}
 		b.gate.mu.Unlock()
 	}
-	for _, f := range found {
-		f.halted.Store(true)
-		f.end(runner.ErrStoppedByPerson)
-	}
+	halt(found)
 	found = append(found, x.late.stop(func(seat string, f *flight) bool { return x.worker.erased(seat, f.mail, f.chains) })...)
 	if len(found) == 0 {
 		return nil

@@ -186,11 +186,16 @@ func (x *Inboxes) StopConversation(ctx context.Context, handle string, epoch uin
 	if conversation == "" || len(found) == 0 {
 		return PauseFound{State: FoundNone}, nil
 	}
-	for _, f := range found {
+	halt(found)
+	return awaitFlights(ctx, found), nil
+}
+
+// halt ends turns as a person's stop does.
+func halt(flights []*flight) {
+	for _, f := range flights {
 		f.halted.Store(true)
 		f.end(runner.ErrStoppedByPerson)
 	}
-	return awaitFlights(ctx, found), nil
 }
 
 // found says what the newest pause of the seat found, if that is at position or later.

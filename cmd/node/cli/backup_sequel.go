@@ -58,7 +58,7 @@ func warnOfSequel(w io.Writer, f *backup.File) {
 	if len(q.Blocks) > 0 {
 		fmt.Fprintf(w, "warning: the restore undoes the blocking or unblocking of %s; check `tenure sender ls` afterwards\n", display.Count(len(q.Blocks), "sender"))
 	}
-	if len(q.Cancelled) > 0 {
+	if len(q.Cancelled) > 0 && !q.Recancels {
 		fmt.Fprintf(w, "warning: the restore undoes the cancellation of %s; run `tenure work cancel` again for those that come back\n", display.Count(len(q.Cancelled), "request"))
 	}
 	for _, call := range q.Used {

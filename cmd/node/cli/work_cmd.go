@@ -60,7 +60,7 @@ func cancelledRows(work *client.CancelledWork) (rows [][]string) {
 	}
 	switch {
 	case work.Incomplete:
-		rows = append(rows, []string{"calls", "some may be missing from this list; `tenure turn explain` says why"})
+		rows = append(rows, []string{"calls", "some may be missing from this list, or a seat has not answered yet; see `tenure turn explain`"})
 	case len(work.Calls) == 0:
 		rows = append(rows, []string{"calls", "none were made"})
 	}

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/history/archive"
 	"github.com/seat-tenure/tenure/internal/history/erase/finder"
 	"github.com/seat-tenure/tenure/internal/job/lostcalls"
@@ -36,8 +38,10 @@ type Sequel struct {
 	Unrepeated []erasure.State
 	// Blocks has the digests of the senders who were blocked or unblocked after the backup. The restore does not repeat that.
 	Blocks map[string]bool
-	// Cancelled has the tokens of the chains that were cancelled after the backup. The restore does not repeat that either.
-	Cancelled map[string]bool
+	// Cancelled has who cancelled a chain after the backup, by its token. The restore repeats that if Recancels, which a backup from
+	// below feature level 7 does not allow.
+	Cancelled map[string]string
+	Recancels bool
 	// Damages are what is wrong with the archive. The other fields come from the segments that verify.
 	Damages []*archive.Damage
 
@@ -63,7 +67,7 @@ func (c *Call) job() jobRef { return jobRef{c.Handle, c.Approval.Job} }
 // Every chapter of the backup's fleet counts, also those of its restores: none of them can be told to be the real one.
 func (f *File) ReadArchive(ctx context.Context, from *archive.Reader) error {
 	fold := sequelFold{
-		Sequel: Sequel{Blocks: map[string]bool{}, Cancelled: map[string]bool{}},
+		Sequel: Sequel{Blocks: map[string]bool{}, Cancelled: map[string]string{}, Recancels: f.Header.Backup.Level >= level.Seven},
 		file:   f, attested: map[events.CallRef]bool{}, omitted: map[events.CallRef]bool{}, outcomes: map[events.CallRef]events.CallOutcome{},
 	}
 	_, damages, err := from.PastDamage().Verify(ctx, nil, fold.addSegment)
@@ -136,7 +140,7 @@ func (q *sequelFold) add(r events.Recorded) {
 		q.noteBlock(e.Digest, r.At)
 	case events.ChainCancelled:
 		if r.At.After(q.file.fleetEnd) {
-			q.Cancelled[e.Chain] = true
+			q.Cancelled[e.Chain] = e.By
 		}
 	case events.CallAttested:
 		if recent && !q.attested[e.CallRef] {
@@ -203,7 +207,7 @@ func (q *Sequel) filterChats(m events.Message, next func(events.Message) error) 
 	return next(m)
 }
 
-// requests returns the events that have the nodes repeat erasures. They keep their ids, so that the restore of a
+// requests returns the events that have the nodes repeat erasures and cancellations. Erasures keep their ids, so that the restore of a
 // later backup does not repeat them once more. q may be nil.
 func (q *Sequel) requests() (requests []events.Event) {
 	if q == nil {
@@ -213,6 +217,14 @@ func (q *Sequel) requests() (requests []events.Event) {
 		reason := "repeated after a restore; first requested at " + e.Requested.UTC().Format(time.RFC3339)
 		requests = append(requests, events.ErasureRequested{ID: e.ID, Kind: e.Kind, Subject: e.Subject, By: e.By, Reason: reason})
 	}
+	if !q.Recancels {
+		return requests
+	}
+
+	for _, chain := range slices.Sorted(maps.Keys(q.Cancelled)) {
+		requests = append(requests, events.ChainCancelled{Chain: chain, By: q.Cancelled[chain], Reason: "repeated after a restore"})
+	}
+
 	return requests
 }
 

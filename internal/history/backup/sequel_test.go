@@ -93,7 +93,7 @@ func TestCallsSinceTheBackup(t *testing.T) {
 	})
 }
 
-func TestCancellationsSinceTheBackupAreNamed(t *testing.T) {
+func TestCancellationsSinceTheBackupAreRepeated(t *testing.T) {
 	bubble(t, func(f *fleet) {
 		f.start("a", withArchive)
 		f.stop()
@@ -104,8 +104,11 @@ func TestCancellationsSinceTheBackupAreNamed(t *testing.T) {
 
 		target := f.newArchive()
 		f.archiveTo(target)
-		if got := must(f.readArchive(file, target)).Sequel.Cancelled; len(got) != 1 || !got[events.ChainToken("since")] {
-			f.t.Errorf("got %v", got)
+		g, _ := f.restoreWith(file, target)
+		for _, chain := range []string{"before", "since"} {
+			if got := g.History(events.StreamFleet, g.Subjects.Cancel(events.ChainToken(chain))); len(got) != 1 {
+				f.t.Errorf("the restored fleet has cancelled %q %d times", chain, len(got))
+			}
 		}
 	})
 }

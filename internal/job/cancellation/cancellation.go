@@ -11,8 +11,12 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/badgerstore"
@@ -50,6 +54,8 @@ type Deps struct {
 	Mail    *inbox.Reader
 	// Holder returns the node that holds a seat, or "".
 	Holder func(ctx context.Context, seat string) (node string, epoch uint64, _ error)
+	// Awake wakes a seat that sleeps on this node.
+	Awake func(ctx context.Context, seats ...string) error
 	// Borrow calls work on the lease of a seat that no node holds, with the shell that owns the lease.
 	Borrow func(ctx context.Context, seat string, work func(context.Context, *commands.Shell, commands.Tenure) error) error
 	Log    *slog.Logger
@@ -58,9 +64,10 @@ type Deps struct {
 // A Canceller is one node's side of cancellations. It is safe for concurrent use.
 type Canceller struct {
 	Deps
-	lasting context.Context // for Why, whose callers have none
-	heard   sync.Map        // why, by the token of the chain; the view may not have these yet
-	news    chan struct{}   // one slot
+	lasting context.Context    // for Why, whose callers have none
+	heard   sync.Map           // why, by the token of the chain; the view may not have these yet
+	news    chan struct{}      // one slot
+	sweeps  singleflight.Group // by position: one serves all seats of this node
 }
 
 // New returns a Canceller. Call Serve before the bus runs.
@@ -164,38 +171,45 @@ func (c *Canceller) record(ctx context.Context, by operation.Act, chains []strin
 }
 
 // Cancel cancels the chains, and returns the position in FLEET from which that holds. It waits briefly until their work has ended
-// on the given seats. Where that fails, the work ends when the seat comes to it.
-func (c *Canceller) Cancel(ctx context.Context, by operation.Act, chains, seats []string) (position uint64, _ error) {
+// on the given seats, and reports whether it has. Where it has not, the work ends when the seat comes to it.
+func (c *Canceller) Cancel(ctx context.Context, by operation.Act, chains, seats []string) (position uint64, settled bool, _ error) {
 	if err := c.Shell.Require(ctx, level.Seven, "cancelling work"); err != nil || by.DryRun {
-		return 0, err
+		return 0, false, err
 	}
 
 	position, err := c.record(ctx, by, chains)
 	if err != nil {
-		return 0, err
+		return 0, false, err
 	}
 	c.Log.Info("operator_command", "command", "work-cancel", "actor", by.Actor, "reason", by.Reason, "seat", cmp.Or(seats...))
 
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
-	var all sync.WaitGroup
+	var all errgroup.Group
 	for _, seat := range seats {
-		all.Go(func() {
-			if err := c.settle(ctx, seat, position); err != nil {
+		all.Go(func() error {
+			err := c.settle(ctx, seat, position)
+			if err != nil {
 				c.Log.Warn("cancellation_delayed", "seat", seat, "err", err, "do", "nothing: the seat ends the cancelled work when it comes to it")
 			}
+
+			return err
 		})
 	}
-	all.Wait()
 
-	return position, nil
+	return position, all.Wait() == nil, nil
 }
 
 // StopConversation cancels the open work of a conversation on a seat that this node holds at epoch. It returns what became of
 // the running turn, and whether there was any work.
 func (c *Canceller) StopConversation(ctx context.Context, by operation.Act, seat string, epoch uint64, conversation string) (_ turn.PauseFound, cancelled bool, _ error) {
 	found, err := c.Inboxes().CancelConversation(ctx, seat, epoch, conversation, func(running []string) error {
-		position, err := c.record(ctx, by, append(running, c.Jobs.OpenChains(seat, conversation)...))
+		begun, err := c.begunChains(ctx, seat, conversation)
+		if err != nil {
+			return err
+		}
+
+		position, err := c.record(ctx, by, slices.Concat(running, begun, c.Jobs.OpenChains(seat, conversation)))
 		if err != nil || position == 0 {
 			return err
 		}
@@ -206,6 +220,34 @@ func (c *Canceller) StopConversation(ctx context.Context, by operation.Act, seat
 	})
 
 	return found, cancelled, err
+}
+
+// begunChains lists the chains of a conversation's mail that has had an attempt, and waits for another.
+func (c *Canceller) begunChains(ctx context.Context, seat, conversation string) (chains []string, _ error) {
+	for after := uint64(0); ; {
+		page, cursor, more, _, err := c.Mail.Waiting(ctx, seat, after, waitingPage)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, w := range page {
+			after = w.Message.Seq
+			if w.Open.RanAt == 0 || w.Mail.Conversation != conversation {
+				continue
+			}
+
+			_, done, err := c.Shell.Completed(ctx, seat, w.Mail.ID) // it stays in the inbox until its reply is posted
+			if err != nil {
+				return nil, err
+			}
+			if !done {
+				chains = append(chains, w.Mail.ChainAt(after))
+			}
+		}
+		if !more || len(page) == 0 || after >= cursor.Read {
+			return chains, nil
+		}
+	}
 }
 
 type settleArgs struct {
@@ -250,7 +292,10 @@ func (c *Canceller) settleHere(ctx context.Context, a settleArgs) error {
 	if err := c.Views.AwaitPosition(ctx, events.StreamFleet, a.Position); err != nil {
 		return err
 	}
-	_ = c.sweep(ctx) // Run insists
+	if err := c.Awake(ctx, a.Seat); err != nil {
+		return err
+	}
+	_, _, _ = c.sweeps.Do(strconv.FormatUint(a.Position, 10), func() (any, error) { return nil, c.sweep(ctx) }) // Run insists
 
 	return c.eachWaiting(ctx, a.Seat, func(msg events.Message) error { return c.Inboxes().StopWaiting(ctx, a.Seat, a.Epoch, msg) })
 }

@@ -54,6 +54,8 @@ func (s *seat) endCancelled(ctx context.Context) (failed error) {
 		case err != nil:
 			return err
 		case why == "":
+		case job.TraitsOf(j.Kind).Hidden && s.resuming(j.Key): // that turn writes its own completion, after its call
+			failed = errors.Join(failed, fmt.Errorf("%w: a turn still works on an answer", events.ErrBusy))
 		case job.TraitsOf(j.Kind).Hidden:
 			s.endContinuation(*j, why)
 		default:

@@ -83,6 +83,9 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	} else {
 		a.continues = continuationOf(a.jobs(), a.turn.Events[0].ID)
 	}
+	if a.continues != nil {
+		a.markResuming(a.continues.Key)
+	}
 	if a.mayContinue(c) {
 		if err = a.restore(ctx, *a.continues); errors.Is(err, events.ErrNotFound) {
 			err = nil // the answer is still worth a turn
@@ -135,11 +138,17 @@ func (a *attempt) restore(ctx context.Context, j job.Record) error {
 	return nil
 }
 
+// markResuming notes, until the attempt is closed, that it goes on from the job with that key.
+func (a *attempt) markResuming(key string) {
+	a.track(key, func(t *tracked) { t.resumes = true })
+	a.releases = append(a.releases, func() { a.track(key, func(t *tracked) { t.resumes = false }) })
+}
+
 // resume claims the job for this attempt, settles its approved call, and tells the turn the outcome.
 func (a *attempt) resume(ctx context.Context, call caller) error {
 	key := a.due.j.Key
-	a.track(key, func(t *tracked) { t.resumes = true })
-	a.releases = append(a.releases, func() { a.track(key, func(t *tracked) { t.resumes = false }) }, a.occupy(key))
+	a.markResuming(key)
+	a.releases = append(a.releases, a.occupy(key))
 	if err := a.yieldToSuccessor(ctx, a.due.j); err != nil {
 		return err
 	}

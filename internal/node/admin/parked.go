@@ -60,7 +60,7 @@ func (o *Operator) dropParked(ctx context.Context, op operation.DropParked, by o
 // undecided lists a seat's parked mail that can be sent again and has not been replayed or
 // dropped, in the order in which it arrived, as many as one mutation takes. It skips mail that was too large
 // to be kept whole, and mail that the log has dropped by age since: either would have the others
-// refused too.
+// refused too. It also skips the mail of cancelled work, since a replay begins a new chain.
 func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, error) {
 	dead, err := o.Store.Stream(events.StreamDead).Info(ctx)
 	if err != nil {
@@ -75,8 +75,13 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 				return err
 			}
 			for _, p := range page.Items {
+				_, cancelled, err := r.Cancellation(events.ChainToken(p.ChainOfWork()))
+				if err != nil {
+					return err
+				}
+
 				switch before = p.Position; {
-				case p.Position < dead.First:
+				case p.Position < dead.First, cancelled:
 				case p.Clipped:
 					clipped++
 				default:

@@ -4,10 +4,16 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
+	"os"
+	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/mail/journal"
@@ -54,5 +60,44 @@ func TestABranchThatHasOvertakenWaitsForTheOthers(t *testing.T) {
 	reply, err := keptRunner(t, branches).Run(t.Context(), req, calls)
 	if err != nil || reply.JSON != nil || !slices.Equal(calls.made, []string{"old", "new"}) {
 		t.Errorf("the program has made %q, and ended with %s, %v", calls.made, reply.JSON, err)
+	}
+}
+
+// sparedCall stops its turn, and returns once the program has closed its end of a pipe.
+type sparedCall struct {
+	runnertest.Calls
+	stop context.CancelCauseFunc
+	pipe string
+}
+
+func (c sparedCall) Call(context.Context, string, string, json.RawMessage) (json.RawMessage, error) {
+	pipe, err := os.Open(c.pipe)
+	if err != nil {
+		return nil, err
+	}
+	defer pipe.Close()
+
+	c.stop(runner.ErrStoppedByPerson)
+	if err := pipe.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
+		return nil, err
+	}
+	if _, err := io.ReadAll(pipe); err != nil {
+		panic("the program has outlived its stop: " + err.Error())
+	}
+
+	return nil, nil
+}
+
+func TestAStoppedProgramEndsWhileItsCallGoesOn(t *testing.T) {
+	pipe := filepath.Join(t.TempDir(), "pipe")
+	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	ctx, stop := context.WithCancelCause(t.Context())
+	defer stop(nil)
+	k := keptRunner(t, `read -r turn; echo '{"type":"call","id":"1","tool":"pay"}'; exec sleep 600 3>`+pipe)
+	if _, err := k.Run(ctx, runnertest.Request(), sparedCall{stop: stop, pipe: pipe}); !errors.Is(err, runner.ErrStoppedByPerson) {
+		t.Errorf("the run has ended with %v", err)
 	}
 }
