@@ -29,7 +29,7 @@ import (
 )
 
 const (
-	teamDoc = `company: {name: Acme}
+	cancelTeamDoc = `company: {name: Acme}
 callbacks: {shop: {url: "https://shop.test/in", secret: shop}}
 roles:
   - {handle: ada, kind: human}
@@ -62,7 +62,7 @@ func inCancelTeam(t *testing.T, fleetLevel int, test func(*cancelTeam)) {
 	t.Parallel()
 	for name, lanes := range map[string]int{"serial": 1, "lanes": 4} {
 		inBubble(t, name, func(t *testing.T) {
-			desk := &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t, doc: fmt.Sprintf(teamDoc, lanes)}
+			desk := &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t, doc: fmt.Sprintf(cancelTeamDoc, lanes)}
 			d := &cancelTeam{shopDesk: &shopDesk{frontDesk: desk}, level: fleetLevel, release: make(chan struct{})}
 			d.start()
 			test(d)

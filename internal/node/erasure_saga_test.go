@@ -164,16 +164,18 @@ func TestErasureFollowsChainsWithoutCompletions(t *testing.T) {
 	}
 }
 
-// A colleague's turn has her mail and his. It is stopped, and his runs again alone.
+// A turn has her mail and his. It is stopped, and his runs again alone.
 func TestErasureSplitsABatch(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := newSagaShop(t, 1, "seat")
-		s.mutate("a", `pauseSeat(handle: "night", reason: "closed") { ... on Accepted { position } }`)
+		s.mutate("a", `pauseSeat(handle: "support", reason: "closed") { ... on Accepted { position } }`)
 		s.Advance(time.Second) // until the holder has read the pause
-		s.write("boris", "support", "pool", "pool hang")
-		s.write("zelda", "support", "pool", "pool hang")
-		s.mutate("a", `resumeSeat(handle: "night", reason: "open") { ... on Accepted { position } }`)
+		together := func(m *events.Mail) { m.Conversation = "pool" }
+		s.write("boris", "support", "pool", "hang", together)
+		s.write("zelda", "support", "pool", "hang", together)
+
+		s.mutate("a", `resumeSeat(handle: "support", reason: "open") { ... on Accepted { position } }`)
 		s.Until(func() bool { return s.hanging.Load() == 1 })
 		if got := s.holding("Heard: hang boris; hang zelda"); len(got) == 0 {
 			t.Fatalf("no turn has both: %q", s.holding("hang boris"))
@@ -182,7 +184,7 @@ func TestErasureSplitsABatch(t *testing.T) {
 		close(s.resume)
 		s.Advance(time.Minute)
 		s.expectGone("a", "zelda")
-		if got := s.graphql("a", `{ turns(handle: "night") { edges { node { completion { reply } } } } }`); !strings.Contains(got, "Re: hang boris") {
+		if got := s.graphql("a", `{ turns(handle: "support") { edges { node { completion { reply } } } } }`); !strings.Contains(got, "Re: hang boris") {
 			t.Errorf("his mail has no reply: %s", got)
 		}
 	})

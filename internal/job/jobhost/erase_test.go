@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/history/erase/finder"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 )
 
 // erase requests a sender's erasure, which a node takes over, and returns what reports whether it is complete.
@@ -308,6 +309,7 @@ func TestErasureAnswersTheOtherQuestionOfASharedJob(t *testing.T) {
 				}
 				return nil
 			})
+			r.model.Store(true) // so that the second question joins the job of the first
 			r.takeOver()
 			answers := map[string]string{}
 			for _, who := range order {
@@ -315,9 +317,13 @@ func TestErasureAnswersTheOtherQuestionOfASharedJob(t *testing.T) {
 			}
 			r.apply(front + fmt.Sprintf(back, ""))
 			r.until("back has worked", func() bool { return r.lastTurn().Seat == "back" })
-			if r.Advance(r.TTL); len(r.lastTurn().Events) != 2 {
-				t.Fatalf("the questions have shared no turn: %q", r.ran())
+			r.Advance(r.TTL)
+			shared := false
+			r.must(jobstore.Reader{Store: r.Conn}.Scan(t.Context(), "back", func(j job.Record) { shared = len(j.Mail) == 2 }))
+			if !shared {
+				t.Fatalf("the questions have shared no job: %q", r.ran())
 			}
+
 			r.until("she is erased", r.erase("chat:zelda"))
 			r.wantGone("zelda")
 			if c := r.completion(answers["boris"]); c.Outcome != events.OutcomeDone || !strings.Contains(string(c.Reply), "who was erased") {
