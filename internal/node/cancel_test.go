@@ -169,7 +169,7 @@ func TestWorkThatPaysOnAnAnswerEndsAfterItsCall(t *testing.T) {
 		d.api("GET /seats/lead/completions/m?follow=true", "", "404")
 
 		d.Advance(10 * time.Second)
-		d.expectCancelled("lead", "m")
+		d.expectEnd("lead", "m", `"attempts":1`)
 		d.expectNotes("a: lead woke", "a: lead paid")
 	})
 }
