@@ -74,9 +74,10 @@ var openFields = map[string]string{
 	"Job": `id handle kind state outcome end why to by brief question answer tool arguments argumentsText result
 		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks background mayDecide
 		title rule requester requestedArgumentsText decidedAt queued placed issueUrl pullRequestUrl push
-		issueTitle usage ran retries checkpoint`,
+		issueTitle usage ran retries checkpoint due questions`,
 	"Features":      "estate sandboxes sandboxRunners repositories servers approvals escalations webChat",
 	"JobCheckpoint": "savedAt skipped continuedFrom",
+	"JobQuestion":   "to question replyText failed",
 	"JobSteps":      "steps cursor more ended unrecorded",
 	"JobUsage":      "tokens inputTokens cachedTokens outputTokens usd exact",
 	"JobBackground": "sender senderName message reason lookups earlierLookups totals earlierCalls moreEarlierCalls",
