@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands/operation"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -84,6 +85,7 @@ func (m mutationResolver) cancelRest(ctx context.Context, by operation.Act, mail
 		return known.done
 	}
 
+	now.done.Open = known.done.Open
 	if !known.covers(now) {
 		_, settled, err := m.deps.Canceller.Cancel(ctx, by, now.chains, now.seats)
 		now.done.Incomplete = now.done.Incomplete || err != nil || !settled
@@ -104,7 +106,8 @@ func (q queryResolver) unknownWork(handle string) error {
 
 // findWork reads the records of the work, and the inbox if they do not have the end of the mail's own turn.
 func (q queryResolver) findWork(ctx context.Context, mail explain.MailRef, hurried bool) (work foundWork, err error) {
-	work = foundWork{seats: []string{mail.Handle}, done: model.CancelledWork{Calls: []*model.CancelledCall{}}}
+	work = foundWork{seats: []string{mail.Handle}, done: model.CancelledWork{Open: []string{}, Calls: []*model.CancelledCall{}}}
+	var named *job.Record
 	if _, isJob := events.JobKey(mail.ID); isJob && q.deps.Jobs != nil { // a job can outlast the records of its mail
 		j, err := q.deps.Jobs.Get(ctx, mail.Handle, mail.ID)
 		if err != nil && !errcode.Is(err, errcode.UnknownJob) {
@@ -113,6 +116,7 @@ func (q queryResolver) findWork(ctx context.Context, mail explain.MailRef, hurri
 		if j.Taking == nil && len(j.Mail) > 0 && j.Baggage.Chain != "" {
 			work.chains = []string{j.Baggage.Chain}
 			mail.ID = cmp.Or(j.Mail[0].EventIDs...)
+			named = &j
 		}
 	}
 
@@ -129,8 +133,11 @@ func (q queryResolver) findWork(ctx context.Context, mail explain.MailRef, hurri
 		return work, err
 	}
 
+	if named != nil && len(g.facts.Turns) == 0 {
+		g.facts.Turns = []explain.TurnFacts{{MailRef: mail, Job: named, Forgotten: true}}
+	}
 	work.addCalls(ctx, g.facts)
-	work.done.Incomplete = work.done.Incomplete || (len(work.chains) > 0 && len(g.facts.Turns) == 0)
+	work.addOpen(ctx, g.facts)
 	if own := g.asked; own.Completion != nil || own.Parked != nil || own.Kept != nil {
 		return work, nil
 	}
@@ -140,6 +147,9 @@ func (q queryResolver) findWork(ctx context.Context, mail explain.MailRef, hurri
 		return work, err
 	}
 	work.chains = append(work.chains, waiting...)
+	if len(waiting) > 0 && len(g.facts.Turns) == 0 {
+		work.done.Open = append(work.done.Open, openMail(mail))
+	}
 
 	return work, nil
 }
@@ -186,6 +196,20 @@ func (w *foundWork) addTurns(r projections.Reader, f explain.WorkFacts) error {
 	return nil
 }
 
+// addOpen lists the open parts of the work that the caller may see.
+func (w *foundWork) addOpen(ctx context.Context, f explain.WorkFacts) {
+	for _, t := range visible(ctx, slices.Clone(f.Turns), func(t explain.TurnFacts) string { return t.Handle }) {
+		switch j := t.Job; {
+		case j != nil && job.Open(*j) && j.Taking == nil:
+			w.done.Open = append(w.done.Open, fmt.Sprintf("%s: the %s %s", t.Handle, j.Kind, j.ID()))
+		case t.Unended():
+			w.done.Open = append(w.done.Open, openMail(t.MailRef))
+		}
+	}
+}
+
+func openMail(m explain.MailRef) string { return fmt.Sprintf("%s: the mail %s", m.Handle, m.ID) }
+
 // addCalls lists the calls that the caller may see.
 func (w *foundWork) addCalls(ctx context.Context, f explain.WorkFacts) {
 	for _, t := range f.Turns {
@@ -197,7 +221,7 @@ func (w *foundWork) addCalls(ctx context.Context, f explain.WorkFacts) {
 	}
 
 	w.done.Calls = visible(ctx, w.done.Calls, func(c *model.CancelledCall) string { return c.Handle })
-	lacksCalls := func(t explain.TurnFacts) bool { return t.Erased() || (t.OnRecord() && !t.Whole() && t.Forgotten) }
+	lacksCalls := func(t explain.TurnFacts) bool { return t.Erased() || (t.Forgotten && !t.Whole()) }
 	w.done.Incomplete = f.More || slices.ContainsFunc(f.Turns, lacksCalls)
 }
 

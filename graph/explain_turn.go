@@ -116,8 +116,9 @@ func (g *gathering) running(ctx context.Context) error {
 // gathering collects the facts of one explanation.
 type gathering struct {
 	queryResolver
-	hasSteps bool // the fleet records them
-	hurried  bool // no holder is asked, since one may not answer
+	hasSteps bool     // the fleet records them
+	hurried  bool     // no holder is asked, since one may not answer
+	silent   []string // the seats whose memory has not answered, and is not asked again
 	seen     map[explain.MailRef]bool
 	asked    explain.TurnFacts // of the mail that was asked about, once chain has read them
 	turns    int
@@ -305,6 +306,10 @@ func (g *gathering) recallCalls(ctx context.Context, turns []explain.TurnFacts) 
 // remembered returns the turn's outside calls from the seat's memory. They are stored before they are made, so it has
 // those of a node that died.
 func (g *gathering) remembered(ctx context.Context, t explain.TurnFacts) (calls []explain.RememberedCall, forgotten bool) {
+	if slices.Contains(g.silent, t.Handle) {
+		return nil, true
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, episodesTimeout)
 	defer cancel()
 	if c := t.Completion; c != nil {
@@ -320,12 +325,17 @@ func (g *gathering) remembered(ctx context.Context, t explain.TurnFacts) (calls 
 		}
 	}
 	answer, err := g.deps.Memories.Ask(ctx, t.Handle, knowledge.Inquiry{Want: knowledge.WantCalls, Limit: maxExplainedRows})
+	if err != nil {
+		g.silent = append(g.silent, t.Handle)
+		return nil, true
+	}
+
 	for _, call := range slices.Backward(answer.Calls) {
 		if slices.Contains(call.EventIDs, t.ID) {
 			calls = append(calls, explain.RememberedCall{CallDone: call.CallDone, Args: call.Args, Why: call.Why})
 		}
 	}
-	return calls, err != nil || len(calls) == 0 && (answer.More || t.Completion != nil)
+	return calls, len(calls) == 0 && (answer.More || t.Completion != nil)
 }
 
 func (g *gathering) tenures(ctx context.Context) error {

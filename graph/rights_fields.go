@@ -23,7 +23,7 @@ var openFields = map[string]string{
 	"CallEdge":               "cursor node",
 	"Caller":                 "name role seats",
 	"CancelledCall":          "handle tool arguments outcome",
-	"CancelledWork":          "calls incomplete",
+	"CancelledWork":          "open calls incomplete",
 	"Completion":             "handle workKey eventIds epoch node at outcome skipped attempts reply replyBytes why erased",
 	"Conversation":           "key turns people began ended asked",
 	"ConversationConnection": "asOf edges pageInfo totalCount",

@@ -161,6 +161,8 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 		return j, false, errcode.New(errcode.AlreadyDecided, "%s is denied: %s", j.ID(), j.Why)
 	case denied:
 		return j, false, errcode.New(errcode.AlreadyDecided, "%s has already denied %s", j.By, j.ID())
+	case j.End == events.JobCancelled:
+		return j, false, wrongState(j, "it does not wait for an approval: "+j.Failure)
 	case !TraitsOf(j.Kind).Judged || j.State != events.JobWaiting:
 		return j, false, wrongState(j, "it does not wait for an approval")
 	case d.Verb != Deny && now.Before(j.ApproveAfter):

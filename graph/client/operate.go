@@ -30,6 +30,7 @@ type Accepted struct {
 
 // CancelledWork lists the calls that cancelled work had made.
 type CancelledWork struct {
+	Open  []string `json:"open"`
 	Calls []struct {
 		Handle    string  `json:"handle"`
 		Tool      string  `json:"tool"`
@@ -39,7 +40,7 @@ type CancelledWork struct {
 	Incomplete bool `json:"incomplete"`
 }
 
-const cancelledFields = " cancelled { calls { handle tool arguments outcome } incomplete }"
+const cancelledFields = " cancelled { open calls { handle tool arguments outcome } incomplete }"
 
 // Resizing is a step towards another number of servers.
 type Resizing struct {

@@ -231,6 +231,7 @@ type ComplexityRoot struct {
 	CancelledWork struct {
 		Calls      func(childComplexity int) int
 		Incomplete func(childComplexity int) int
+		Open       func(childComplexity int) int
 	}
 
 	CheckedTotal struct {
@@ -2791,6 +2792,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.CancelledWork.Incomplete(childComplexity), true
+	case "CancelledWork.open":
+		if e.ComplexityRoot.CancelledWork.Open == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CancelledWork.Open(childComplexity), true
 
 	case "CheckedTotal.adds":
 		if e.ComplexityRoot.CheckedTotal.Adds == nil {
@@ -12015,6 +12022,8 @@ type Accepted {
 
 "What cancelled work had done. Nothing of it is undone."
 type CancelledWork {
+  "What was open until now, such as \"lead: the approval job-1\"; empty if the work had ended. A token that is limited to seats gets only that of its seats."
+  open: [String!]!
   "Its calls that were not refused, turn by turn. A token that is limited to seats gets only those of its seats."
   calls: [CancelledCall!]!
   "Whether calls may be missing, because the work has too many turns, their records are incomplete, or a seat has not confirmed the cancellation yet."
@@ -15331,6 +15340,8 @@ func (ec *executionContext) childFields_CancelledCall(ctx context.Context, field
 
 func (ec *executionContext) childFields_CancelledWork(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
+	case "open":
+		return ec.fieldContext_CancelledWork_open(ctx, field)
 	case "calls":
 		return ec.fieldContext_CancelledWork_calls(ctx, field)
 	case "incomplete":
@@ -25521,6 +25532,29 @@ func (ec *executionContext) _CancelledCall_outcome(ctx context.Context, field gr
 }
 func (ec *executionContext) fieldContext_CancelledCall_outcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("CancelledCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _CancelledWork_open(ctx context.Context, field graphql.CollectedField, obj *model.CancelledWork) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CancelledWork_open(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Open, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNString2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CancelledWork_open(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CancelledWork", field, false, false, "String")
 }
 
 func (ec *executionContext) _CancelledWork_calls(ctx context.Context, field graphql.CollectedField, obj *model.CancelledWork) (ret graphql.Marshaler) {
@@ -57848,6 +57882,11 @@ func (ec *executionContext) _CancelledWork(ctx context.Context, sel ast.Selectio
 		switch field.Name {
 		case "__typename":
 			out.Values[i] = graphql.MarshalString("CancelledWork")
+		case "open":
+			out.Values[i] = ec._CancelledWork_open(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		case "calls":
 			out.Values[i] = ec._CancelledWork_calls(ctx, field, obj)
 			if out.Values[i] == graphql.Null {

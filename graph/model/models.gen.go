@@ -317,6 +317,8 @@ type CancelledCall struct {
 
 // What cancelled work had done. Nothing of it is undone.
 type CancelledWork struct {
+	// What was open until now, such as "lead: the approval job-1"; empty if the work had ended. A token that is limited to seats gets only that of its seats.
+	Open []string `json:"open"`
 	// Its calls that were not refused, turn by turn. A token that is limited to seats gets only those of its seats.
 	Calls []*CancelledCall `json:"calls"`
 	// Whether calls may be missing, because the work has too many turns, their records are incomplete, or a seat has not confirmed the cancellation yet.

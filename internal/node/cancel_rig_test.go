@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -161,6 +162,7 @@ func (d *cancelTeam) Run(ctx context.Context, req runner.Request, calls runner.C
 			_, err = calls.Call(ctx, "", verb, []byte(`{"reason":"hard"}`))
 		case "pay":
 			_, err = calls.Call(ctx, "", "shop__pay", fmt.Appendf(nil, `{"why":%q}`, who))
+			err = cmp.Or(err, context.Cause(ctx))
 		case "fail":
 			err = errors.New("the agent fails")
 		case "park":
@@ -190,7 +192,7 @@ func (d *cancelTeam) order(seat, id, conversation, script string) {
 }
 
 func cancelMutation(seat, id, more string) string {
-	const result = `{... on Refused {code} ... on Accepted {dryRun {would} cancelled {calls {handle tool outcome} incomplete}}}`
+	const result = `{... on Refused {code} ... on Accepted {dryRun {would} cancelled {open calls {handle tool outcome} incomplete}}}`
 	return fmt.Sprintf(`mutation {cancelWork(handle: %q, eventId: %q, reason: "not wanted"%s) %s}`, seat, id, more, result)
 }
 

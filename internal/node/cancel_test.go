@@ -169,16 +169,61 @@ func TestWorkThatPaysOnAnAnswerEndsAfterItsCall(t *testing.T) {
 		d.api("GET /seats/lead/completions/m?follow=true", "", "404")
 
 		d.Advance(10 * time.Second)
-		d.expectEnd("lead", "m", `"attempts":1`)
+		d.expectCancelled("lead", "m")
 		d.expectNotes("a: lead woke", "a: lead paid")
+	})
+}
+
+func TestCancelListsTheCallOfATurnWhoseStepsAreLost(t *testing.T) {
+	inCancelTeam(t, level.Max, func(d *cancelTeam) {
+		d.order("lead", "m", "a", "pay; hang")
+		d.Advance(3 * time.Second)
+		d.pause("lead")
+		d.node.twin.Kill()
+		if err := d.Conn.Stream(events.StreamTurns).Purge(d.t.Context(), d.Subjects.Prefix()+".turns.>", 1<<40); err != nil {
+			d.t.Fatal(err)
+		}
+
+		d.start()
+		d.cancel("lead", "m", `"tool":"shop__pay","outcome":"made"`)
+		d.expectCancelled("lead", "m")
+	})
+}
+
+func TestStopEndsTheRequestsThatJoinedAJob(t *testing.T) {
+	inCancelTeam(t, level.Max, func(d *cancelTeam) {
+		for _, id := range []string{"first", "second"} {
+			d.api("POST /seats/payer/mail?conversation=a", `{"text":"send clerk hang; as_model; pay"}`, "202", "Idempotency-Key", id)
+			d.Advance(time.Second)
+		}
+
+		d.stop("payer", "a", "is cancelled")
+		if n := d.cancellations(); n != 2 {
+			d.t.Errorf("the stop has cancelled %d requests, want both", n)
+		}
+	})
+}
+
+func TestATakingAfterACancellationIsANewRequest(t *testing.T) {
+	inCancelTeam(t, level.Max, func(d *cancelTeam) {
+		d.order("lead", "m", "a", "wait")
+		cancelled := d.graphql(`{job(id: "`+d.waitingJob()+`") {chain}}`, `"chain":"(\w+)"`)[1]
+		d.cancel("lead", "m", "")
+		d.Advance(time.Second)
+
+		d.graphql(`mutation {takeConversation(handle: "lead", conversation: "a") {__typename}}`, "Accepted")
+		if chain := d.graphql(`{job(id: "`+d.waitingJob()+`") {chain}}`, `"chain":"(\w+)"`)[1]; chain == cancelled {
+			d.t.Error("the taking is in the cancelled chain, so its agent could not resume")
+		}
 	})
 }
 
 func TestCancelTakesTheIDOfAJob(t *testing.T) {
 	inCancelTeam(t, level.Max, func(d *cancelTeam) {
 		d.order("lead", "m", "a", "send clerk hang; wait")
-		d.cancel("lead", d.waitingJob(), `"tool":"send"`)
+		d.cancel("lead", d.waitingJob(), `"open":\["lead: the timer job-\w+","clerk: the mail \w+"\].*"tool":"send"`)
 		d.expectCancelled("lead", "m")
+		d.cancel("lead", "m", `"open":\[\]`)
 		d.expectNotes("a+: clerk stopped")
 	})
 }

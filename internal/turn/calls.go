@@ -214,7 +214,7 @@ func (c *fencedCalls) doRecorded(ctx context.Context, t tool.Tool, call events.O
 	if err == nil && len(value) <= maxRecorded && events.ValidData(value) == nil && c.kept.Add(int64(len(value))) <= maxRecordsFor {
 		ended.Value = value
 	}
-	ended.Replayed = again && c.madeBefore(ended)
+	ended.Replayed = again && (c.madeBefore(ended) || tool.StartedJob(value)) // the earlier call's job was never stored
 	if ended.Replayed {
 		markReplayed(ctx)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
@@ -49,7 +50,8 @@ func (b *mailbox) skipCancelled(ctx context.Context, all []trigger, read []uint6
 	for _, t := range all {
 		why, err := b.worker.whyUnread(t.mail)
 		if err == nil && why != "" {
-			err = b.worker.completeCancelled(ctx, b.m.Tenure, t, why)
+			open, _ := aggregates.OpenMail(b.cursor().Open, t.seq)
+			err = b.worker.completeCancelled(ctx, b.m.Tenure, t, open, why)
 		}
 		if err != nil {
 			b.log().Warn(logMailUnread, "mail_seq", t.seq, keyErr, err)
@@ -70,9 +72,12 @@ func (b *mailbox) skipCancelled(ctx context.Context, all []trigger, read []uint6
 
 // completeCancelled completes mail as stopped. The seats that asked get their answers, which are in the same chain and so wake
 // nobody: they end the work of a seat that has kept no context for its question.
-func (w *Worker) completeCancelled(ctx context.Context, holder commands.Tenure, t trigger, why string) error {
+func (w *Worker) completeCancelled(ctx context.Context, holder commands.Tenure, t trigger, open events.OpenMail, why string) error {
 	m := t.mail
 	c := w.stoppedUnread(ctx, holder, t, why)
+	if open.RanAt != 0 { // or readers would take it for mail that has made no call
+		c.Attempts = max(open.Attempts, 1)
+	}
 	if !w.answer(ctx, holder, m.Answers(), m.Baggage, c) {
 		return events.ErrUnavailable
 	}
@@ -86,7 +91,7 @@ func (w *Worker) completeCancelled(ctx context.Context, holder commands.Tenure, 
 
 // StopWaiting completes a waiting message if its chain is cancelled, so that whoever follows it need not wait for the seat. The
 // message stays in the inbox. When the seat reads it, it makes the post to its reply address.
-func (w *Worker) StopWaiting(ctx context.Context, holder commands.Tenure, msg events.Message) error {
+func (w *Worker) StopWaiting(ctx context.Context, holder commands.Tenure, msg events.Message, open events.OpenMail) error {
 	m, unreadable := w.decode(msg)
 	if unreadable != nil || !w.takes(m.Type) || w.erased(m.Handle, []string{m.ID}, []string{m.Baggage.Chain}) {
 		return nil //nolint:nilerr // the seat parks or discards such mail
@@ -103,11 +108,11 @@ func (w *Worker) StopWaiting(ctx context.Context, holder commands.Tenure, msg ev
 		return err
 	}
 
-	return w.completeCancelled(ctx, holder, trigger{msg.Seq, m}, why)
+	return w.completeCancelled(ctx, holder, trigger{msg.Seq, m}, open, why)
 }
 
 // StopWaiting is Worker.StopWaiting for a seat that this node holds at epoch. A turn that still runs writes its own completion.
-func (x *Inboxes) StopWaiting(ctx context.Context, handle string, epoch uint64, msg events.Message) error {
+func (x *Inboxes) StopWaiting(ctx context.Context, handle string, epoch uint64, msg events.Message, open events.OpenMail) error {
 	b, err := x.held(handle, epoch)
 	if err != nil {
 		return err
@@ -118,7 +123,7 @@ func (x *Inboxes) StopWaiting(ctx context.Context, handle string, epoch uint64, 
 		return nil
 	}
 
-	return x.worker.StopWaiting(ctx, b.main.m.Tenure, msg)
+	return x.worker.StopWaiting(ctx, b.main.m.Tenure, msg, open)
 }
 
 // underWay lists the turns that run.
@@ -204,7 +209,6 @@ func (x *Inboxes) CancelConversation(ctx context.Context, handle string, epoch u
 		chains = append(chains, f.chains...)
 	}
 	if err := cancel(chains); err != nil {
-		halt(found) // that needs no event log
 		return PauseFound{}, err
 	}
 	if len(found) == 0 {

@@ -15,13 +15,19 @@ func describeQuestions(questions []*model.JobQuestion) string {
 	var seats []string
 	answered := 0
 	for _, q := range questions {
-		seats = append(seats, q.To)
 		if q.ReplyText != nil {
 			answered++
+		} else if q.Failed == nil {
+			seats = append(seats, q.To)
 		}
 	}
 
-	return fmt.Sprintf("%d of %d answered: %s", answered, len(questions), strings.Join(seats, ", "))
+	about := fmt.Sprintf("%d of %d answered", answered, len(questions))
+	if len(seats) > 0 {
+		about += "; missing: " + strings.Join(seats, ", ")
+	}
+
+	return about
 }
 
 // addWait adds the rows of a job that waits for a time or for seats.

@@ -29,7 +29,7 @@ func TestWaitsOnTheCommandLine(t *testing.T) {
 		want    string
 	}{
 		{"job ls --kind timer", []string{list(timer)}, `(?m)^job-1 +lead +TIMER +WAITING .* until 2026-03-02T09:00:00Z$`},
-		{"job ls", []string{list(questions)}, `QUESTIONS +WAITING .* 1 of 3 answered: a, b, c`},
+		{"job ls", []string{list(questions)}, `QUESTIONS +WAITING .* 1 of 3 answered; missing: c`},
 		{"job ls", []string{tooOld, list(waits + `"kind":"APPROVAL"`)}, `APPROVAL +WAITING`},
 		{"job show j", []string{one(timer)}, `due +2026-03-02T09:00:00Z\nnote +.tenure job answer job-1 TEXT. ends the wait early`},
 		{"job show j", []string{one(questions)}, `asked +a: why\?\n +reply +42\nasked +b: how\?\n +failed +"it\\x1b broke"\nasked +c: when\?\n +reply +none has come\n$`},

@@ -61,9 +61,12 @@ is kept. Turns that are running go on, and the command says so. --stop-turn ends
 }
 
 func (c *cli) seatResumeCommand() *cobra.Command {
-	return unasked(c.seatCommandOf("resume", "end a pause", "Ends a pause. The seat works through the mail that has waited.",
+	cmd := c.seatCommandOf("resume", "end a pause", "Ends a pause. The seat works through the mail that has waited. --all ends every seat's pause.",
 		"  tenure seat resume writer --reason 'looked into'",
-		nil, nil), "resumed by hand") // many messages name the command without a reason
+		nil, nil)
+	orAllSeats(cmd, new(bool))
+
+	return unasked(cmd, "resumed by hand") // many messages name the command without a reason
 }
 
 func (c *cli) seatMoveCommand() *cobra.Command {
@@ -112,7 +115,7 @@ func (c *cli) seatCommandOf(verb, short, long, example string, fill func(*seatVe
 		Use: verb + " HANDLE", Short: short, Long: long, Example: example, Args: oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			handle := cmp.Or(args...)
-			all := len(args) == 0 // only "stop --all" names no seat
+			all := len(args) == 0 // see orAllSeats
 			if err := validName(handle); err != nil && !all {
 				return err
 			}
@@ -126,7 +129,7 @@ func (c *cli) seatCommandOf(verb, short, long, example string, fill func(*seatVe
 				}
 			}
 			if all {
-				return c.stopAll(cmd, &a, v)
+				return c.onAllSeats(cmd, &a, v)
 			}
 			return c.seatOperation(cmd, &a, v)
 		},

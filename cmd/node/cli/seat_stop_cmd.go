@@ -56,25 +56,31 @@ program of a turn still runs.`,
 		}, func(cmd *cobra.Command) {
 			cmd.Flags().BoolVar(&drop, "drop-mail", false, "drop the waiting mail, too")
 			cmd.Flags().StringVar(&conversation, "conversation", "", "cancel the work of this conversation, and pause nothing")
-			cmd.Flags().BoolVar(&all, "all", false, "stop every seat")
 		})
-	cmd.Use = "stop (HANDLE | --all)"
+	orAllSeats(cmd, &all)
+	cmd.SuggestFor = []string{"kill", "abort", "cancel", "interrupt", "terminate", "end", "halt"}
+	return unasked(cmd, "stopped by hand") // a person in a hurry need not give a reason
+}
+
+// orAllSeats lets a command on one seat take --all in place of the handle.
+func orAllSeats(cmd *cobra.Command, all *bool) {
+	verb := cmd.Name()
+	cmd.Flags().BoolVar(all, "all", false, verb+" every seat")
+	cmd.Use = verb + " (HANDLE | --all)"
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		if all && len(args) > 0 {
-			return exitcode.Usagef("--all stops every seat; leave out either --all or the handle")
+		if *all && len(args) > 0 {
+			return exitcode.Usagef("--all %ss every seat; leave out either --all or the handle", verb)
 		}
-		if all {
+		if *all {
 			return nil
 		}
 
 		return oneHandle(cmd, args)
 	}
-	cmd.SuggestFor = []string{"kill", "abort", "cancel", "interrupt", "terminate", "end", "halt"}
-	return unasked(cmd, "stopped by hand") // a person in a hurry need not give a reason
 }
 
-// stopAll stops every seat of the company as v says. It pauses them all before it waits for any turn, and goes on after a failure.
-func (c *cli) stopAll(cmd *cobra.Command, a *act, v seatVerb) error {
+// onAllSeats stops or resumes every seat of the company. It pauses them all before it waits for any turn, and goes on after a failure.
+func (c *cli) onAllSeats(cmd *cobra.Command, a *act, v seatVerb) error {
 	cl, err := c.client(cmd)
 	if err != nil {
 		return err
@@ -94,7 +100,11 @@ func (c *cli) stopAll(cmd *cobra.Command, a *act, v seatVerb) error {
 		return err
 	}
 
-	what := "stop and pause " + display.Count(len(handles), "seat")
+	stops := v.act == "pauseSeat"
+	what := v.verb + " " + display.Count(len(handles), "seat")
+	if stops {
+		what = "stop and pause " + display.Count(len(handles), "seat")
+	}
 	if v.dropMail {
 		what += ", and drop their waiting mail"
 	}
@@ -116,11 +126,14 @@ func (c *cli) stopAll(cmd *cobra.Command, a *act, v seatVerb) error {
 
 		v.arguments["reason"] = a.reason
 		op, err := cl.Operate(cmd.Context(), v.act, v.arguments)
-		if err != nil {
-			errs = append(errs, fmt.Errorf("seat %s may not be stopped: %w", handle, err))
-			continue
+		switch {
+		case err != nil:
+			errs = append(errs, fmt.Errorf("%s seat %s: %w", v.verb, handle, err))
+		case stops:
+			paused[handle] = op
+		default:
+			errs = append(errs, c.output(cmd).accepted(v.verb+" seat "+handle, op))
 		}
-		paused[handle] = op
 	}
 	for _, v.handle = range slices.Sorted(maps.Keys(paused)) {
 		errs = append(errs, c.paused(cmd, cl, a, v, paused[v.handle]))

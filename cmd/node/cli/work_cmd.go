@@ -55,6 +55,13 @@ func cancelledRows(work *client.CancelledWork) (rows [][]string) {
 		return nil
 	}
 
+	for _, open := range work.Open {
+		rows = append(rows, []string{"ends", display.Text(open)})
+	}
+	if len(work.Open) == 0 {
+		rows = append(rows, []string{"ends", "nothing that is on record: the work had ended already"})
+	}
+
 	for _, call := range work.Calls {
 		rows = append(rows, []string{"call", display.Text(call.Handle + ": " + call.Tool + " " + given(call.Arguments) + ", " + call.Outcome)})
 	}

@@ -179,7 +179,7 @@ func misread(err error) error {
 	var moment *time.ParseError
 	switch {
 	case errors.As(err, &other) && other.Field != "":
-		wanted := map[reflect.Kind]string{reflect.Slice: "a list", reflect.String: "a string", reflect.Int: "a whole number", reflect.Float64: "a number", reflect.Bool: "true or false"}[other.Type.Kind()]
+		wanted := map[reflect.Kind]string{reflect.Slice: "a list", reflect.String: "a string", reflect.Int: "a whole number", reflect.Float64: "a number", reflect.Struct: "an object", reflect.Bool: "true or false"}[other.Type.Kind()]
 		got := cmp.Or(map[string]string{"array": "a list", "object": "an object"}[other.Value], "a "+other.Value)
 		return fmt.Errorf("%s: this is %s; write %s", other.Field, got, cmp.Or(wanted, other.Type.String()))
 	case errors.As(err, &moment):

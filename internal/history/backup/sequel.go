@@ -139,7 +139,7 @@ func (q *sequelFold) add(r events.Recorded) {
 	case events.SenderUnblocked:
 		q.noteBlock(e.Digest, r.At)
 	case events.ChainCancelled:
-		if r.At.After(q.file.fleetEnd) {
+		if r.At.After(q.file.fleetEnd) && !q.file.cancelled[e.Chain] { // another restore may have repeated it
 			q.Cancelled[e.Chain] = e.By
 		}
 	case events.CallAttested:

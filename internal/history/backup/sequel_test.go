@@ -102,6 +102,8 @@ func TestCancellationsSinceTheBackupAreRepeated(t *testing.T) {
 		f.Advance(time.Second)
 		f.record(events.ChainCancelled{Chain: events.ChainToken("since"), By: "ada", Reason: "r"})
 
+		f.record(events.ChainCancelled{Chain: events.ChainToken("before"), By: "ada", Reason: "as the restore of an older backup repeats it"})
+
 		target := f.newArchive()
 		f.archiveTo(target)
 		g, _ := f.restoreWith(file, target)

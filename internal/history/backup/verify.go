@@ -39,6 +39,7 @@ type File struct {
 	erasures []erasure.State // of customers, as requested
 
 	waiting    map[jobRef]bool // whether each approval waits
+	cancelled  map[string]bool // the tokens of chains
 	fleetEnd   time.Time       // of the last message of FLEET
 	erasureKey finder.Key      // nil if the backup has none
 
@@ -61,7 +62,7 @@ func (ids Identities) Verify(r io.Reader) (*File, error) {
 	subjects, _ := events.NewSubjects(in.Header().Prefix) // the reader has checked it
 	f := &File{
 		Header: in.Header(), keys: ids, subjects: subjects, highest: in.Header().Backup.Floor, erased: newErasures(subjects),
-		leases: map[events.Lease]aggregates.Lease{}, jobs: map[string]uint64{}, waiting: map[jobRef]bool{},
+		leases: map[events.Lease]aggregates.Lease{}, jobs: map[string]uint64{}, waiting: map[jobRef]bool{}, cancelled: map[string]bool{},
 		mail: newMailFilter(streamOf(in.Header(), events.StreamMail).Count), unfinished: newUnfinished(), states: map[string][]byte{},
 	}
 	auditor := audit.New(subjects)
@@ -138,6 +139,9 @@ func (f *File) note(m events.Message) error {
 	}
 	if _, ok := r.Event.(events.ErasureRequested); ok {
 		f.erasures = append(f.erasures, erasure.Evolve(erasure.State{}, r))
+	}
+	if e, ok := r.Event.(events.ChainCancelled); ok {
+		f.cancelled[e.Chain] = true
 	}
 	if _, ok := r.Event.(events.EmailRead); ok {
 		f.ReadsEmail = true

@@ -204,12 +204,12 @@ func (c *Canceller) Cancel(ctx context.Context, by operation.Act, chains, seats 
 // the running turn, and whether there was any work.
 func (c *Canceller) StopConversation(ctx context.Context, by operation.Act, seat string, epoch uint64, conversation string) (_ turn.PauseFound, cancelled bool, _ error) {
 	found, err := c.Inboxes().CancelConversation(ctx, seat, epoch, conversation, func(running []string) error {
-		begun, err := c.begunChains(ctx, seat, conversation)
+		open, err := c.openChains(ctx, seat, conversation)
 		if err != nil {
 			return err
 		}
 
-		position, err := c.record(ctx, by, slices.Concat(running, begun, c.Jobs.OpenChains(seat, conversation)))
+		position, err := c.record(ctx, by, append(running, open...))
 		if err != nil || position == 0 {
 			return err
 		}
@@ -222,32 +222,34 @@ func (c *Canceller) StopConversation(ctx context.Context, by operation.Act, seat
 	return found, cancelled, err
 }
 
-// begunChains lists the chains of a conversation's mail that has had an attempt, and waits for another.
-func (c *Canceller) begunChains(ctx context.Context, seat, conversation string) (chains []string, _ error) {
-	for after := uint64(0); ; {
-		page, cursor, more, _, err := c.Mail.Waiting(ctx, seat, after, waitingPage)
+// openChains lists the chains of a conversation's jobs, of the mail that has joined those, and of its mail that has had an attempt
+// and waits for another.
+func (c *Canceller) openChains(ctx context.Context, seat, conversation string) ([]string, error) {
+	chains, joined := c.Jobs.OpenChains(seat, conversation)
+	for _, id := range joined {
+		done, _, err := c.Shell.Completed(ctx, seat, id)
 		if err != nil {
 			return nil, err
 		}
-
-		for _, w := range page {
-			after = w.Message.Seq
-			if w.Open.RanAt == 0 || w.Mail.Conversation != conversation {
-				continue
-			}
-
-			_, done, err := c.Shell.Completed(ctx, seat, w.Mail.ID) // it stays in the inbox until its reply is posted
-			if err != nil {
-				return nil, err
-			}
-			if !done {
-				chains = append(chains, w.Mail.ChainAt(after))
-			}
-		}
-		if !more || len(page) == 0 || after >= cursor.Read {
-			return chains, nil
+		if done.Detail != nil {
+			chains = append(chains, done.Detail.Chains...)
 		}
 	}
+
+	err := c.eachWaiting(ctx, seat, true, func(w inbox.Waiting) error {
+		if w.Open.RanAt == 0 || w.Mail.Conversation != conversation {
+			return nil
+		}
+
+		_, done, err := c.Shell.Completed(ctx, seat, w.Mail.ID) // it stays in the inbox until its reply is posted
+		if err == nil && !done {
+			chains = append(chains, w.Mail.ChainAt(w.Message.Seq))
+		}
+
+		return err
+	})
+
+	return chains, err
 }
 
 type settleArgs struct {
@@ -280,9 +282,9 @@ func (c *Canceller) settle(ctx context.Context, seat string, position uint64) er
 	return c.Borrow(ctx, seat, func(ctx context.Context, shell *commands.Shell, t commands.Tenure) error {
 		worker := *c.Jobs.Worker
 		worker.Ledger = shell
-		stop := func(msg events.Message) error { return worker.StopWaiting(ctx, t, msg) }
+		stop := func(w inbox.Waiting) error { return worker.StopWaiting(ctx, t, w.Message, w.Open) }
 
-		return errors.Join(c.Jobs.StopUnheld(ctx, shell, t), c.eachWaiting(ctx, seat, stop))
+		return errors.Join(c.Jobs.StopUnheld(ctx, shell, t), c.eachWaiting(ctx, seat, false, stop))
 	})
 }
 
@@ -297,23 +299,24 @@ func (c *Canceller) settleHere(ctx context.Context, a settleArgs) error {
 	}
 	_, _, _ = c.sweeps.Do(strconv.FormatUint(a.Position, 10), func() (any, error) { return nil, c.sweep(ctx) }) // Run insists
 
-	return c.eachWaiting(ctx, a.Seat, func(msg events.Message) error { return c.Inboxes().StopWaiting(ctx, a.Seat, a.Epoch, msg) })
+	return c.eachWaiting(ctx, a.Seat, false, func(w inbox.Waiting) error { return c.Inboxes().StopWaiting(ctx, a.Seat, a.Epoch, w.Message, w.Open) })
 }
 
-func (c *Canceller) eachWaiting(ctx context.Context, seat string, fn func(events.Message) error) error {
+// eachWaiting calls fn for a seat's waiting mail. With onlyRead it may leave out what the seat has not read yet.
+func (c *Canceller) eachWaiting(ctx context.Context, seat string, onlyRead bool, fn func(inbox.Waiting) error) error {
 	for after := uint64(0); ; {
-		page, _, more, _, err := c.Mail.Waiting(ctx, seat, after, waitingPage)
+		page, cursor, more, _, err := c.Mail.Waiting(ctx, seat, after, waitingPage)
 		if err != nil {
 			return err
 		}
 
 		for _, w := range page {
-			if err := fn(w.Message); err != nil {
+			if err := fn(w); err != nil {
 				return err
 			}
 			after = w.Message.Seq
 		}
-		if !more || len(page) == 0 {
+		if !more || len(page) == 0 || (onlyRead && after >= cursor.Read) {
 			return nil
 		}
 	}

@@ -27,15 +27,23 @@ func (d *Deps) whyCancelled(j job.Record) (string, error) {
 	return d.Worker.WhyCancelled(j.Baggage.Chain)
 }
 
-// OpenChains lists the chains of a conversation's jobs that a cancellation would end, and of its questions to other seats.
-func (h *Host) OpenChains(handle, conversation string) (chains []string) {
+// OpenChains lists the chains of a conversation's jobs that a cancellation would end, and of its questions to other seats. It also
+// lists the mail that has joined those jobs, and has chains of its own.
+func (h *Host) OpenChains(handle, conversation string) (chains, joined []string) {
 	for _, j := range h.Records.Jobs(handle) {
-		if j.Conversation == conversation && cancellable(*j) {
-			chains = append(chains, j.Baggage.Chain)
+		if j.Conversation != conversation || !cancellable(*j) {
+			continue
+		}
+
+		chains = append(chains, j.Baggage.Chain)
+		for _, m := range j.Mail {
+			if m.Joined {
+				joined = append(joined, m.EventIDs...)
+			}
 		}
 	}
 
-	return chains
+	return chains, joined
 }
 
 // EndCancelled ends the jobs of cancelled chains on all seats of this node. After an error it has to be called again.

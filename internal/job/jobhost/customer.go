@@ -45,7 +45,17 @@ func (s *seat) customerOf(ctx context.Context, in job.Intervention) (_ job.Custo
 		}
 		all = append(all, c)
 	}
-	return s.scoped(job.Newest(all), in.Conversation), len(all) > 0, nil
+
+	newest := job.Newest(all)
+	why, err := s.Worker.WhyCancelled(newest.Baggage.Chain)
+	if err != nil {
+		return job.Customer{}, false, err
+	}
+	if why != "" { // what she asks for now is a new request
+		newest.Baggage.Chain = events.DigestAll(newest.Baggage.Chain, utcNow().String())
+	}
+
+	return s.scoped(newest, in.Conversation), len(all) > 0, nil
 }
 
 // writerOf returns who wrote the mail of a turn, with the scope of that mail. Like a job, a turn has a plain word for a sender, for

@@ -119,8 +119,11 @@ func (a *attempt) requestQuestions(ctx context.Context, name string, raw json.Ra
 		}
 	}
 	for _, q := range args.Questions {
-		if role, known := a.Company().Role(q.To); !known || role.Kind != company.Agent {
-			return nil, errcode.New(errcode.UnknownSeat, "%s refused: to: the company has no seat %q; a person is asked alone, with ask", name, q.To)
+		switch role, known := a.Company().Role(q.To); {
+		case !known:
+			return nil, errcode.New(errcode.UnknownSeat, "%s refused: to: the company has no seat %q", name, q.To)
+		case role.Kind != company.Agent:
+			return nil, tool.Refuse(name, "to: %s is no seat; a person is asked alone, with ask", q.To)
 		}
 		j.Asks = append(j.Asks, events.JobAsk{To: q.To, Question: job.Text(q.Question)})
 	}

@@ -105,6 +105,12 @@ func triggerOf(id string) string {
 	return ""
 }
 
+// Unended reports whether the turn has no end on record: it runs, or its mail waits.
+func (t TurnFacts) Unended() bool {
+	state, _ := t.state()
+	return state == ""
+}
+
 // state returns "" if the turn has no end on record. A failed attempt is none, since the mail is tried again.
 func (t TurnFacts) state() (_ outcome.State, why string) {
 	switch c := t.Completion; {

@@ -67,7 +67,7 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 		return nil, err
 	}
 	var whole []projections.Parked
-	clipped := 0
+	var clipped, ofCancelled int
 	err = o.Views.View(func(r projections.View) error {
 		for before := uint64(0); ; {
 			page, err := r.Parked(handle, false, before, projections.MaxPage)
@@ -81,7 +81,9 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 				}
 
 				switch before = p.Position; {
-				case p.Position < dead.First, cancelled:
+				case p.Position < dead.First:
+				case cancelled:
+					ofCancelled++
 				case p.Clipped:
 					clipped++
 				default:
@@ -97,6 +99,8 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 	case err != nil || len(whole) > 0:
 	case clipped > 0:
 		err = errcode.New(errcode.Clipped, "none of the %d parked mail of %s was kept whole: have it sent with a new id, smaller if it was too large, and drop it", clipped, handle)
+	case ofCancelled > 0:
+		err = errcode.New(errcode.NothingParked, "the parked mail of %s belongs to cancelled work: drop it, or name its position to run it all the same", handle)
 	default:
 		err = errcode.New(errcode.NothingParked, "%s has no parked mail to decide about; `tenure inbox parked %s --decided` lists what was replayed or dropped", handle, handle)
 	}
