@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
 )
 
@@ -185,8 +186,9 @@ func TestCancelListsTheCallOfATurnWhoseStepsAreLost(t *testing.T) {
 		}
 
 		d.start()
-		d.cancel("lead", "m", `"tool":"shop__pay","outcome":"made"`)
+		d.cancel("lead", "m", "")
 		d.expectCancelled("lead", "m")
+		d.cancel("lead", "m", `"tool":"shop__pay","outcome":"made"`)
 	})
 }
 

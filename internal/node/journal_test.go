@@ -121,9 +121,10 @@ func (d *journalDesk) Run(ctx context.Context, req runner.Request, calls runner.
 			if !found {
 				req.Journal.Trust()
 				s = events.TurnStep{Kind: events.StepAnswer, Text: d.do("ask")}
+				s.Body = []byte(s.Text)
 				req.Journal.Record(question, s)
 			}
-			read = append(read, s.Text)
+			read = append(read, string(s.Body))
 		case "read", "missing":
 			call("shop__"+verb, "")
 		case "pay":

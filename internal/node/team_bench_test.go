@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
@@ -105,58 +105,58 @@ func cpuShare(b *testing.B, during time.Duration) float64 {
 	return 100 * float64(used()-before) / float64(during)
 }
 
-// BenchmarkWaitingTimers reports what a node and its broker use while idle, without timers and with 10,000, and how long after its
-// time an agent goes on. Run it with -benchtime 1x.
+// BenchmarkWaitingTimers reports what a node and its broker use while idle, without timers and with 10,000. Then 400 further timers
+// fire, 20 in a second, and it reports how long after its time an agent goes on. Run it with -benchtime 1x.
 func BenchmarkWaitingTimers(b *testing.B) {
 	const (
-		seats   = 20
-		timers  = seats * job.MaxOpen
+		seats   = 21
+		waiting = 10_000
+		firing  = 400
 		idleFor = 20 * time.Second
-		spread  = 30 * time.Second // of the times
 	)
 	var begun, ended sync.WaitGroup
-	var first time.Time
-	late := make([]time.Duration, timers)
+	due := make([]time.Time, waiting+firing)
+	late := make([]time.Duration, firing)
 	h := hostTeam(b, seats, func(ctx context.Context, req runner.Request, calls runner.Calls) error {
-		mail := req.Events
 		if req.Resume != nil {
-			mail = req.Resume.Events
-		}
-		var n int
-		if _, err := fmt.Sscanf(mail[0].ID, "order-%d", &n); err != nil {
-			return err
-		}
-
-		due := first.Add(spread * time.Duration(n) / timers)
-		if req.Resume != nil {
-			late[n] = time.Since(due)
+			n, err := strconv.Atoi(req.Resume.Events[0].ID)
+			if err != nil {
+				return err
+			}
+			late[n-waiting] = time.Since(due[n])
 			ended.Done()
 
 			return nil
 		}
 
 		defer begun.Done()
-		_, err := calls.Call(ctx, "", tool.NameWait, fmt.Appendf(nil, `{"until":%q}`, due.Format(time.RFC3339Nano)))
+		n, err := strconv.Atoi(req.Events[0].ID)
+		if err == nil {
+			_, err = calls.Call(ctx, "", tool.NameWait, fmt.Appendf(nil, `{"until":%q}`, due[n].Format(time.RFC3339Nano)))
+		}
 
 		return err
 	})
-
-	for b.Loop() {
-		b.ReportMetric(cpuShare(b, idleFor), "%cpu-without")
-		first = time.Now().Add(time.Minute + idleFor)
-		begun.Add(timers)
-		ended.Add(timers)
-		for n := range timers {
-			if err := post(b.Context(), h.Shell(), fmt.Sprint("s", n%seats), fmt.Sprint("order-", n)); err != nil {
+	start := func(from, to int, after time.Duration) {
+		first := time.Now().Add(after)
+		begun.Add(to - from)
+		for n := from; n < to; n++ {
+			due[n] = first.Add(time.Duration(n-from) * 50 * time.Millisecond)
+			if err := post(b.Context(), h.Shell(), fmt.Sprint("s", n%seats), strconv.Itoa(n)); err != nil {
 				b.Fatal(err)
 			}
 		}
-		if begun.Wait(); time.Until(first) < idleFor+time.Second {
-			b.Fatal("the timers took too long to start")
-		}
+		begun.Wait()
+	}
 
-		<-time.After(time.Until(first) - idleFor - time.Second)
+	for b.Loop() {
+		b.ReportMetric(cpuShare(b, idleFor), "%cpu-without")
+		start(0, waiting, 24*time.Hour)
+		cpuShare(b, idleFor) // lets the last turns settle
 		b.ReportMetric(cpuShare(b, idleFor), "%cpu-with")
+
+		ended.Add(firing)
+		start(waiting, waiting+firing, 10*time.Second)
 		ended.Wait()
 	}
 	b.ReportMetric(float64(percentile(late, 50).Milliseconds()), "late-p50-ms")

@@ -105,7 +105,7 @@ func TestEachQuestionHasItsOwnAnswerOrFailure(t *testing.T) {
 		d.expect(lead, "m", `done *[{"question":"one","reply":"r1 on one","to":"r1"},{"question":"two","reply":"r1 on two","to":"r1"},`+
 			`{"failed":"*breaks*","question":"break","to":"r2"},{"failed":"no answer came within*","question":"slow 60","to":"r3"}]*`)
 
-		d.Advance(time.Minute)
+		d.Advance(3 * time.Minute)
 		d.expectDone("r1 one", "r1 two", "r3 slow 60")
 		if completions := len(slices.DeleteFunc(d.History(events.StreamWork), func(r events.Recorded) bool {
 			c, _ := r.Event.(events.TurnCompleted)

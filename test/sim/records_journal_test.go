@@ -54,7 +54,7 @@ func (p journaled) Run(ctx context.Context, req runner.Request, calls runner.Cal
 
 func (p journaled) ask(ctx context.Context, req runner.Request, question string) (string, error) {
 	if s, found := req.Journal.Replay(question); found {
-		return s.Text, nil
+		return string(s.Body), nil
 	}
 
 	req.Journal.Trust()
@@ -66,7 +66,7 @@ func (p journaled) ask(ctx context.Context, req runner.Request, question string)
 	if !p.reach(p.node, "after the request") {
 		return "", errNobody
 	}
-	req.Journal.Record(question, events.TurnStep{Kind: events.StepAnswer, Text: answer})
+	req.Journal.Record(question, events.TurnStep{Kind: events.StepAnswer, Body: []byte(answer)})
 
 	return answer, nil
 }

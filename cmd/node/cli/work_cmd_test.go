@@ -45,7 +45,7 @@ func TestCancelAndStop(t *testing.T) {
 		"all, declined":     {"seat stop --all", "n\n", []string{seats}, exitcode.Failed, `nothing was done`, ""},
 		"all and a seat":    {"seat stop a --all", "", nil, exitcode.Usage, `leave out either`, ""},
 		"all, conversation": {"seat stop --all --conversation c", "", nil, exitcode.Usage, `belongs to one seat`, ""},
-		"resume all":        {"seat resume --all --yes", "", []string{seats, done(""), done("")}, exitcode.Fine, `resume seat a.*resume seat b`, `resumeSeat.*resumeSeat`},
+		"resume all":        {"seat resume --all --yes", "", []string{seats, done(""), done("")}, exitcode.Fine, `resume seat a.*resume seat b`, `"a","reason":"resumed by hand".*"b","reason"`},
 		"no seat":           {"seat stop", "", nil, exitcode.Usage, `handle`, ""},
 	} {
 		node := newRecordedNode(t)

@@ -57,7 +57,7 @@ func TestApprovedQuestionsGetTheAnswersOfTheirNextJob(t *testing.T) {
 	check(t, render(writes("Hi"), asked, result(held), paused, resume), "user: Hi", "assistant: ask_all*", `tool: *r1 answers: "A"*`)
 
 	other := calls("ask_all", `{"questions":[{"to":"r1"}]}`)
-	check(t, render(writes("Hi"), other, result(held), paused, resume), "user: Hi", "assistant: ask_all*", waits, waiting, `user: *r1 answers: "A"*`)
+	check(t, render(writes("Hi"), other, result(held), paused, resume), "user: Hi", "assistant: ask_all*", waits, waiting, `user: «*ask_all*»*r1 answers: "A"*`)
 }
 
 func TestEachOutcomeOfAJob(t *testing.T) {
