@@ -202,7 +202,7 @@ func (w *foundWork) addOpen(ctx context.Context, f explain.WorkFacts) {
 		switch j := t.Job; {
 		case j != nil && job.Open(*j) && j.Taking == nil:
 			w.done.Open = append(w.done.Open, fmt.Sprintf("%s: the %s %s", t.Handle, j.Kind, j.ID()))
-		case t.Unended():
+		case t.Unended() && j == nil:
 			w.done.Open = append(w.done.Open, openMail(t.MailRef))
 		}
 	}

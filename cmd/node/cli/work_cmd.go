@@ -59,7 +59,7 @@ func cancelledRows(work *client.CancelledWork) (rows [][]string) {
 		rows = append(rows, []string{"ends", display.Text(open)})
 	}
 	if len(work.Open) == 0 {
-		rows = append(rows, []string{"ends", "nothing that is on record: the work had ended already"})
+		rows = append(rows, []string{"ends", "nothing was open, as far as the records that you may see tell"})
 	}
 
 	for _, call := range work.Calls {

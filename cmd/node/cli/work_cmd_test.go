@@ -27,7 +27,7 @@ func TestCancelAndStop(t *testing.T) {
 		want, asked string // patterns
 	}{
 		"calls":      {"work cancel lead m --reason r", "y\n", []string{done(paid)}, exitcode.Fine, `call +pays: bank__pay \{"eur":9\}, made`, `"eventId":"m","handle":"lead","reason":"r"`},
-		"no calls":   {"work cancel lead m --reason r --yes", "", []string{done(`,"cancelled":{"calls":[]}`)}, exitcode.Fine, `had ended already.*none were made`, ""},
+		"no calls":   {"work cancel lead m --reason r --yes", "", []string{done(`,"cancelled":{"calls":[]}`)}, exitcode.Fine, `nothing was open.*none were made`, ""},
 		"incomplete": {"work cancel lead m --reason r --yes", "", []string{done(`,"cancelled":{"incomplete":true}`)}, exitcode.Fine, `some may be missing`, ""},
 		"dry run":    {"work cancel lead m --dry-run", "", []string{done(would + paid)}, exitcode.Fine, `would +end it\nends +pays: the timer job-1\ncall +pays`, `"dryRun":true`},
 		"declined":   {"work cancel lead m --reason r", "n\n", nil, exitcode.Failed, `cancel the work of mail "m" of seat lead\? `, ""},
