@@ -368,7 +368,7 @@ func TestBelowLevelSevenOnlyATurnCanBeStopped(t *testing.T) {
 
 func TestCancelStopsASandbox(t *testing.T) {
 	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
-		d.mutate(fmt.Sprintf(`cancelWork(handle: "dev", eventId: %q, reason: "not wanted")`, d.job(firstIssue).Mail[0].EventIDs[0]))
+		d.mutate(`cancelWork(handle: "dev", eventId: %q, reason: "not wanted")`, d.job(firstIssue).Mail[0].EventIDs[0])
 		d.Advance(10 * time.Second)
 
 		d.expectRunning()
