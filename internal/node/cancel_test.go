@@ -18,8 +18,9 @@ func TestCancelEndsOneRequestOnAllSeats(t *testing.T) {
 		approval := d.waitingJob()
 		d.order("lead", "spared", "b", everywhere)
 
-		const calls = `"calls":\[(\{"handle":"lead","tool":"send","outcome":"made"\},){4}\{"handle":"lead","tool":"ask","outcome":"made"\}\],"incomplete":false`
-		d.graphql(cancelMutation("lead", "doomed", ", dryRun: true"), `"would":"lead: cancel the work.*`+calls)
+		const calls = `"calls":\[(\{"handle":"lead","tool":"send","outcome":"made"\},){4}\{"handle":"lead","tool":"ask","outcome":"made"\}\]`
+		const unknown = `,"incomplete":true` // no node has the memory of the seat away
+		d.graphql(cancelMutation("lead", "doomed", ", dryRun: true"), `"would":"lead: cancel the work.*`+calls+unknown)
 		d.Advance(5 * time.Second)
 		d.expectNotes()
 
