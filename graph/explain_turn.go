@@ -335,6 +335,7 @@ func (g *gathering) remembered(ctx context.Context, t explain.TurnFacts) (calls 
 			calls = append(calls, explain.RememberedCall{CallDone: call.CallDone, Args: call.Args, Why: call.Why})
 		}
 	}
+
 	return calls, len(calls) == 0 && (answer.More || t.Completion != nil)
 }
 

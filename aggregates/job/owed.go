@@ -81,6 +81,7 @@ func Owed(j Record) (owed []Effect) {
 	for _, s := range j.Stop {
 		owed = append(owed, Effect{Kind: Stop, Sandbox: s})
 	}
+
 	return slices.Concat(owed, owedQuestions(j), owedMessages(j))
 }
 

@@ -94,6 +94,7 @@ func (d *cancelTeam) add() *hosted {
 	pay.Hints = json.RawMessage(`{}`) // as a server's tool has them
 
 	d.boots++
+
 	return boot(d.t, d.Fleet, fmt.Sprint("n", d.boots), []byte(d.doc), func(g *node.Given) {
 		if d.level != level.Max {
 			leveltest.Found(d.t, g.Store, d.level)

@@ -68,6 +68,7 @@ func noted(t Tool, p Past) json.RawMessage {
 	note, _ := json.Marshal(map[string]string{"type": "text", "text": "An earlier attempt at this work made this call at " + p.At.UTC().Format(time.RFC3339) + ". The above is what it returned, and it was not made a second time."})
 	result["content"], _ = json.Marshal(append(content, note))
 	value, _ := json.Marshal(result)
+
 	return value
 }
 
