@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -99,10 +100,10 @@ func TestNothingIsLeftToTheLedger(t *testing.T) {
 func TestTheLedgerHasItBeforeItIsSettled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fleetOf(t)
-		asked := 0
+		var asked atomic.Int32
 		sit(t, f, &agent{}, func(w *turn.Worker) {
 			w.Ledger = before{w.Ledger, func(c events.TurnCompleted) {
-				asked++
+				asked.Add(1)
 				open := cursor(t, f).Open
 				if len(open) == 0 || !open[len(open)-1].Running {
 					t.Errorf("%q is settled, and the ledger does not have it: %+v", c.EventIDs, open)
@@ -111,8 +112,8 @@ func TestTheLedgerHasItBeforeItIsSettled(t *testing.T) {
 		})
 		send(t, f, "e1", "e2", "e3")
 		f.Advance(2 * time.Second)
-		if asked != 3 {
-			t.Errorf("%d completions were written", asked)
+		if asked.Load() != 3 {
+			t.Errorf("%d completions were written", asked.Load())
 		}
 	})
 }
