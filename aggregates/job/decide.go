@@ -96,6 +96,10 @@ func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, chang
 			j.Retried, j.Failure = true, ""
 			return Ready(j, now), true, nil
 		}
+		if isRestoredTimer(j) && !j.Retried { // it may be due in months, when nobody remembers the restore
+			j.Retried = true
+			return j, true, nil
+		}
 		if j.Retried && (j.State != events.JobEnded || j.End == events.JobCompleted) {
 			return j, false, nil
 		}

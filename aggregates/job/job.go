@@ -227,10 +227,6 @@ func Stick(j Record, why string, now time.Time) Record {
 // Restored notes that a fleet which was lost may have finished j. It is stuck at once, or when its wait ends. A command that runs
 // is stopped, and a retry launches it again.
 func Restored(j Record, now time.Time) Record {
-	if j.Kind == events.JobTimer && j.State == events.JobWaiting && j.Due.After(now) { // it cannot have fired there
-		return j
-	}
-
 	j.Restored = now
 	j.Retried = false
 	if j.State == events.JobWaiting || j.State == events.JobEnded {

@@ -15,6 +15,11 @@ func beginTimer(j Record, _ Request) Record {
 	return j
 }
 
+// isRestoredTimer reports whether j waits for its time, although a person may have ended it in a fleet that was lost.
+func isRestoredTimer(j Record) bool {
+	return j.Kind == events.JobTimer && j.State == events.JobWaiting && !j.Restored.IsZero()
+}
+
 // fire ends the wait of a timer. The record keeps the time, so that each attempt of the agent is told the same.
 func fire(j Record, outcome events.JobOutcome, now time.Time) Record {
 	j.Outcome = outcome

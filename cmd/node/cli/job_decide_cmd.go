@@ -68,7 +68,8 @@ the changed call, the job keeps waiting.`,
 	}, {
 		Use:   "retry ID",
 		Short: "resume a stuck job again",
-		Long: "Gives a STUCK job a new set of attempts. An approved call is not repeated, nor is a command that has ended.\n\n" +
+		Long: "Gives a STUCK job a new set of attempts. An approved call is not repeated, nor is a command that has ended.\n" +
+			"After a restore, it also lets a waiting timer go on when its time comes.\n\n" +
 			"It does not repeat a run that has failed. For that, write a comment on the issue, send the\n" +
 			"mail again with a new id, or use \"tenure schedule run\".",
 		Example: "  tenure job retry ID",
