@@ -322,6 +322,8 @@ func TestCancelListsACallBehindMoreTurnsThanAnExplanationHas(t *testing.T) {
 func TestTimersAndQuestionsSurviveARestore(t *testing.T) {
 	inEachLead(t, "", func(d *team, lead string) {
 		d.order(lead, "later", waitFor(600))
+		later := d.graphql(`{jobs {edges {node {id}}}}`, `"(job-[^"]+)"`)[1]
+		d.order(lead, "ended", waitFor(600), payPaper)
 		d.order(lead, "passed", waitFor(30))
 		d.order(lead, "asks", askAll("r1 now", "r2 slow 20"))
 		file := auditedBackup(d.t, d.node)
@@ -330,10 +332,10 @@ func TestTimersAndQuestionsSurviveARestore(t *testing.T) {
 		d.Fleet = restoredFrom(d.t, file)
 		d.start(nil)
 
-		// The fleet that was lost may have gone on with the other two, so a person decides.
+		// The fleet that was lost may have gone on with any of them, so a person decides.
 		d.graphql(`mutation {replayParked(handle: "r2", reason: "lost") {__typename}}`, "Accepted")
 		d.Advance(time.Minute)
-		d.expectJobs("QUESTIONS STUCK TIMER STUCK TIMER WAITING")
+		d.expectJobs("QUESTIONS STUCK TIMER STUCK TIMER WAITING TIMER WAITING")
 		for range 2 {
 			id := d.graphql(`{jobs(states: [STUCK]) {edges {node {id}}}}`, `"(job-[^"]+)"`)[1]
 			d.graphql(fmt.Sprintf(`mutation {retryJob(id: %q) {__typename}}`, id), "Accepted")
@@ -341,9 +343,12 @@ func TestTimersAndQuestionsSurviveARestore(t *testing.T) {
 		d.expect(lead, "asks", `done *"reply":"r1 on now"*"reply":"r2 on slow 20"*`)
 		d.expect(lead, "passed", `done *"kind":"timer"*`)
 
+		d.graphql(fmt.Sprintf(`mutation {retryJob(id: %q) {__typename}}`, later), "Accepted")
+		d.Advance(time.Minute)
 		d.expectOpen(lead, "later")
-		d.Advance(8 * time.Minute)
+		d.Advance(7 * time.Minute)
 		d.expect(lead, "later", `done *"kind":"timer"*`)
+		d.expectJobs("TIMER STUCK")
 		d.expectDone("r1 now", "r2 slow 20")
 	})
 }
@@ -368,5 +373,20 @@ func TestAnErasureEndsTimersAndQuestions(t *testing.T) {
 				d.t.Errorf("the erasure has left %s", text)
 			}
 		}
+	})
+}
+
+func TestAFunctionIsToldOfTheFilesOfAnAnswer(t *testing.T) {
+	inTeam(t, "", "", func(t *testing.T, d *team) {
+		d.order("lead", "m", `ask {"to":"ada","question":"Which plan?"}`)
+		answer := events.Mail{
+			Handle: "lead", Mailbox: events.Inbox, ID: "answer", Type: events.TaskAssigned, Time: time.Now(), Conversation: "m", Sender: "ada",
+			Data: []byte(`{"text":"This one."}`), Attachments: []events.Attachment{{Name: "plan.pdf", Type: "application/pdf", LeftOut: "it is too large"}},
+		}
+		if _, err := d.Op.Send(t.Context(), answer); err != nil {
+			t.Fatal(err)
+		}
+
+		d.expect("lead", "m", `done *"note":"The answer came with files*plan.pdf*This one.*`)
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/llm/chatstyle"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 )
@@ -29,10 +30,19 @@ func (a *attempt) rerunAfter(ctx context.Context, j job.Record, data json.RawMes
 	case job.TraitsOf(j.Kind).Judged:
 		return r, a.returnApproved(ctx, j)
 	default:
-		r.Journal.Return(events.CallMade, data, "")
+		r.Journal.Return(events.CallMade, withFilesNamed(data, a.turn.Events[0].Attachments), "")
 	}
 
 	return r, nil
+}
+
+// withFilesNamed says in a result which files came with it. A recorded result cannot have their paths, which differ in each attempt.
+func withFilesNamed(result json.RawMessage, files []events.Attachment) json.RawMessage {
+	if len(files) == 0 {
+		return result
+	}
+
+	return tool.WithNote(result, "The answer came with files, which a program with a journal cannot read: "+chatstyle.FileNames(files))
 }
 
 // returnApproved gives the call that has waited for the approval j what it would have returned at once.
@@ -63,7 +73,7 @@ func (a *attempt) returnApproved(ctx context.Context, j job.Record) error {
 		if err != nil {
 			return err
 		}
-		value = tool.WithNote(value, "The approver changed the arguments. Yours were not approved, but these: "+string(args))
+		value = tool.WithNote(value, chatstyle.ChangedNote+string(args))
 	}
 	kept.Return(events.CallMade, value, "")
 

@@ -62,12 +62,13 @@ func (c *conversation) describe(m mail, now time.Time) []passage {
 		p.context = append(p.context, "Sent on "+moment(m.Time.In(now.Location())))
 	}
 	if len(m.Attachments) > 0 {
-		p.context = append(p.context, "Files: "+fileNames(m.Attachments))
+		p.context = append(p.context, "Files: "+FileNames(m.Attachments))
 	}
 	return []passage{p}
 }
 
-func fileNames(files []events.Attachment) string {
+// FileNames lists the quoted names of files.
+func FileNames(files []events.Attachment) string {
 	names := make([]string, len(files))
 	for i, f := range files {
 		names[i] = quote(f.Name)

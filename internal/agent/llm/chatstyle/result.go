@@ -136,13 +136,16 @@ func (o outcome) subject() string {
 	return "Your earlier call"
 }
 
+// ChangedNote precedes the arguments that an approver has put in place of the agent's.
+const ChangedNote = "The approver changed the arguments. Yours were not approved, but these: "
+
 // remarks returns the lines of context that go with the result.
 func (o outcome) remarks() (lines []string) {
 	if len(o.RequestedArgs) > 0 { // a model that overlooked this would tell the customer what it had asked for
-		lines = append(lines, "The approver changed the arguments. Yours were not approved, but these: "+oneLine(o.Args))
+		lines = append(lines, ChangedNote+oneLine(o.Args))
 	}
 	if len(o.files) > 0 {
-		lines = append(lines, "Files that came meanwhile: "+fileNames(o.files))
+		lines = append(lines, "Files that came meanwhile: "+FileNames(o.files))
 	}
 	return lines
 }
