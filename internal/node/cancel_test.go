@@ -24,7 +24,7 @@ func TestCancelEndsOneRequestOnAllSeats(t *testing.T) {
 		d.Advance(5 * time.Second)
 		d.expectNotes()
 
-		d.cancel("lead", "doomed", calls)
+		d.cancel("lead", "doomed", calls) // incomplete only if the view still lacks the end of the mail at away
 		d.expectNotes("a+: clerk stopped", "a: clerk stopped")
 		d.expectCancelled("lead", "doomed")
 		d.graphql(`{job(id: "`+approval+`") {state end}}`, `"ENDED","end":"(?i:cancelled)"`)
@@ -218,6 +218,15 @@ func TestATakingAfterACancellationIsANewRequest(t *testing.T) {
 		if chain := d.graphql(`{job(id: "`+d.waitingJob()+`") {chain}}`, `"chain":"(\w+)"`)[1]; chain == cancelled {
 			d.t.Error("the taking is in the cancelled chain, so its agent could not resume")
 		}
+	})
+}
+
+func TestARepeatedCancellationFindsNothingOpen(t *testing.T) {
+	inCancelTeam(t, level.Max, func(d *cancelTeam) {
+		const cancel = `mutation {cancelWork(handle: "payer", eventId: "m", reason: "r") {... on Accepted {cancelled {open incomplete}}}}`
+		d.order("payer", "m", "a", "pay")
+		d.graphql(cancel, `"open":\["payer: the approval job-\w+"\],"incomplete":false`)
+		d.graphql(cancel, `"open":\[\],"incomplete":false`)
 	})
 }
 

@@ -245,6 +245,16 @@ func TestPublishingStopsBeforeAnErasureHasEndedItsJob(t *testing.T) {
 	})
 }
 
+func TestPublishingStopsBeforeACancellationHasEndedItsJob(t *testing.T) {
+	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
+		d.during(mirrortest.Stage, d.fix, func() {
+			synctest.Wait()
+			d.node.Worker().Cancelled = func(string) (string, error) { return cancelledByOps.why, nil }
+		})
+		d.expectForge("", 0)
+	})
+}
+
 func TestPublishingWaitsForItsRecordAndAttestation(t *testing.T) {
 	for _, stream := range []events.Stream{events.StreamMemories, events.StreamFleet} {
 		t.Run(string(stream), func(t *testing.T) {

@@ -89,6 +89,8 @@ func TestKeysWithoutTheirCompanionsNeedLevelSeven(t *testing.T) {
 		coder + "network: none":                       "roles[0].sandbox.read (line 2; until then, it works with confine: strict on the role), and",
 		coder + "confine: bwrap":                      "with confine: strict on the role",
 		program + reader + "confine: bwrap":           "roles[0].sandbox.read (line 2), and",
+		program + "seat_tools: [ask, wait]":           "roles[0].seat_tools[1] (line 2)",
+		program + "seat_tools: [ask]":                 "",
 		chat + "title: a":                             "roles[0].web (line 2; until then, it works with memory: {scope: sender} on the role)",
 		chat + "memory: {}":                           "roles[0].web (line 2; until",
 		chat + "memory: {scope: Seat}":                "roles[0].web (line 2; until",

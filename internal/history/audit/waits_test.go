@@ -34,7 +34,7 @@ func reasks(change func(*job)) func(*shop) {
 
 var waitForgeries = []forgery{
 	{audit.RuleMemory, "before its time", func(s *shop) { s.add(s.waiting(events.JobTimer), s.fired(due.Add(-1))) }},
-	{audit.RuleMemory, "before its time", func(s *shop) { s.add(s.fired(due.Add(-time.Hour))) }},
+	{audit.RuleMemory, "before its time", func(s *shop) { s.add(s.fired(due.Add(-10*time.Minute - 1))) }},
 	{audit.RuleMemory, "changed the due time", func(s *shop) {
 		s.add(s.waiting(events.JobTimer), with(s.fired(due.Add(-time.Hour)), func(j *job) { j.Due = j.Since }))
 	}},

@@ -2,11 +2,14 @@ package journal_test
 
 import (
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/config/secret"
 	"github.com/seat-tenure/tenure/internal/mail/journal"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
@@ -75,5 +78,25 @@ func TestOnlyAnAnswerThatAProgramHasReadIsASuspect(t *testing.T) {
 	j.Record("of a new program", events.TurnStep{Kind: events.StepAnswer})
 	if late != "" || j.Suspects() == "" {
 		t.Errorf("the suspects were %q, and then %q", late, j.Suspects())
+	}
+}
+
+func TestAJobKeepsNoStepWithASecret(t *testing.T) {
+	const password = "a-password-of-the-node"
+	writer := steps.NewWriter(nil, slog.New(slog.DiscardHandler))
+	writer.Hider = func() func(string) string { return secret.Hide(password) }
+	j := journal.New(nil, writer.Begin("lead", events.TurnAttempt{}, nil))
+
+	quoted := []byte(strconv.Quote(password))
+	for question, s := range map[string]events.TurnStep{
+		"input": {Input: quoted}, "output": {Output: quoted}, "error": {Error: password}, "harmless": {Tool: "read"},
+	} {
+		s.Kind = events.StepCall
+		j.Record(question, s)
+	}
+	j.Suspend("wait", events.TurnStep{Tool: "wait"})
+
+	if kept := j.Keep().Steps; len(kept) != 1 || kept[0].Tool != "read" {
+		t.Errorf("the job keeps %+v", kept)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runner"
+	"github.com/seat-tenure/tenure/internal/agent/runner/program"
 	"github.com/seat-tenure/tenure/internal/agent/runner/runnertest"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/mail/journal"
@@ -99,5 +100,33 @@ func TestAStoppedProgramEndsWhileItsCallGoesOn(t *testing.T) {
 	k := keptRunner(t, `read -r turn; echo '{"type":"call","id":"1","tool":"pay"}'; exec sleep 600 3>`+pipe)
 	if _, err := k.Run(ctx, runnertest.Request(), sparedCall{stop: stop, pipe: pipe}); !errors.Is(err, runner.ErrStoppedByPerson) {
 		t.Errorf("the run has ended with %v", err)
+	}
+}
+
+func TestAStoppedCodingAgentEndsWhileItsCallGoesOn(t *testing.T) {
+	for _, kind := range []string{"acp", "cli"} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			pipe := filepath.Join(t.TempDir(), "pipe")
+			if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+				t.Fatal(err)
+			}
+
+			holdsPipe := []string{"sh", "-c", `exec "$@" 3<>` + pipe, "sh"}
+			acp, req := acpAgent(t, "call recall {}")
+			acp.Program = slices.Concat(holdsPipe, acp.Program)
+			var agent runner.Runner = acp
+			if kind == "cli" {
+				e, _ := execOf(t, "agent-cli", "{url}", "{token}", "answer")
+				e.Folder = acp.Folder
+				agent = program.CLI{Exec: e, Kind: program.OtherCLI(slices.Concat(holdsPipe, e.Program), nil, ""), Gateway: acp.Gateway}
+			}
+
+			ctx, stop := context.WithCancelCause(t.Context())
+			defer stop(nil)
+			if _, err := agent.Run(ctx, req, sparedCall{stop: stop, pipe: pipe}); !errors.Is(err, runner.ErrStoppedByPerson) {
+				t.Errorf("the run has ended with %v", err)
+			}
+		})
 	}
 }
