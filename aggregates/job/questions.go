@@ -133,7 +133,7 @@ func withAnswer(a events.JobAsk, data json.RawMessage, cuts bool) events.JobAsk 
 	return a
 }
 
-// cutReply returns the beginning of a reply as a JSON string of at most limit bytes. A reply that is no string is cut as JSON text.
+// cutReply returns the beginning of a reply as a JSON string of at most limit bytes. Any other JSON value is cut as text.
 func cutReply(reply json.RawMessage, limit int) json.RawMessage {
 	text := string(reply)
 	_ = json.Unmarshal(reply, &text)

@@ -24,7 +24,7 @@ type Accepted struct {
 	UnderWay []UnderWay `json:"underWay,omitempty"`
 	// Resize is the step that resizeLog took.
 	Resize *Resizing `json:"resize,omitempty"`
-	// Cancelled is what the work had done that cancelWork has ended.
+	// Cancelled has the open parts and the calls of the work that cancelWork has ended.
 	Cancelled *CancelledWork `json:"cancelled,omitempty"`
 }
 

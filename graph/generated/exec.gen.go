@@ -11639,7 +11639,7 @@ type Mutation {
     "Say what would be done, and change nothing."
     dryRun: Boolean = false
   ): OperationResult!
-  "Resumes a STUCK job again."
+  "Resumes a STUCK job again. After a restore, it also lets a waiting timer go on when its time comes."
   retryJob(
     "Id of the job."
     id: ID!
@@ -12016,13 +12016,13 @@ type Accepted {
   underWay: [UnderWay!]
   "The step that resizeLog took; null for other operations, and for a dry run."
   resize: ResizeStep
-  "What the work had done that cancelWork has ended, or would end; null for other operations."
+  "The open parts and the calls of the work that cancelWork has ended, or would end; null for other operations."
   cancelled: CancelledWork
 }
 
 "What cancelled work had done. Nothing of it is undone."
 type CancelledWork {
-  "What was open until now, such as \"lead: the approval job-1\"; empty if the work had ended. A token that is limited to seats gets only that of its seats."
+  "What was open until now, such as \"lead: the approval job-1\"; empty if the records show nothing open. A token that is limited to seats gets only that of its seats."
   open: [String!]!
   "Its calls that were not refused, turn by turn. A token that is limited to seats gets only those of its seats."
   calls: [CancelledCall!]!

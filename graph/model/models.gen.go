@@ -39,7 +39,7 @@ type Accepted struct {
 	UnderWay []*UnderWay `json:"underWay"`
 	// The step that resizeLog took; null for other operations, and for a dry run.
 	Resize *ResizeStep `json:"resize"`
-	// What the work had done that cancelWork has ended, or would end; null for other operations.
+	// The open parts and the calls of the work that cancelWork has ended, or would end; null for other operations.
 	Cancelled *CancelledWork `json:"cancelled"`
 }
 
@@ -317,7 +317,7 @@ type CancelledCall struct {
 
 // What cancelled work had done. Nothing of it is undone.
 type CancelledWork struct {
-	// What was open until now, such as "lead: the approval job-1"; empty if the work had ended. A token that is limited to seats gets only that of its seats.
+	// What was open until now, such as "lead: the approval job-1"; empty if the records show nothing open. A token that is limited to seats gets only that of its seats.
 	Open []string `json:"open"`
 	// Its calls that were not refused, turn by turn. A token that is limited to seats gets only those of its seats.
 	Calls []*CancelledCall `json:"calls"`

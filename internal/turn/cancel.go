@@ -15,7 +15,7 @@ import (
 
 // This file keeps the work of cancelled chains from running (docs/design/turns.md).
 
-// WhyCancelled returns who has cancelled one of the chains and why, or "" if nobody has. After an error that is not known.
+// WhyCancelled returns who has cancelled one of the chains and why, or "" if nobody has. An error means that this is not known.
 func (w *Worker) WhyCancelled(chains ...string) (string, error) {
 	if w.Cancelled == nil {
 		return "", nil
@@ -89,7 +89,7 @@ func (w *Worker) completeCancelled(ctx context.Context, holder commands.Tenure, 
 	return nil
 }
 
-// StopWaiting completes a waiting message if its chain is cancelled, so that whoever follows it need not wait for the seat. The
+// StopWaiting completes a waiting message if its chain is cancelled, so that its sender need not wait for the seat. The
 // message stays in the inbox. When the seat reads it, it makes the post to its reply address.
 func (w *Worker) StopWaiting(ctx context.Context, holder commands.Tenure, msg events.Message, open events.OpenMail) error {
 	m, unreadable := w.decode(msg)

@@ -29,8 +29,8 @@ type flight struct {
 	move         moving
 	done         chan struct{} // closed when the turn is over, and its mail is settled or left
 
-	// A cancellation ends only the agent, and leaves life to the call that is under way.
-	life      context.Context // which end ends
+	// A cancellation calls only endAgent. The call under way runs on life, so it can finish.
+	life      context.Context // cancelled by end
 	endAgent  context.CancelCauseFunc
 	cancelled atomic.Pointer[string] // why; nil until its cancellation is known
 

@@ -302,7 +302,7 @@ func explainedJob(j explain.ExplainedJob) string {
 	return p.String() + ": " + how.String()
 }
 
-// awaited follows the word "waiting".
+// awaited says what a job waits for, as text to put after the word "waiting".
 func awaited(j explain.ExplainedJob) string {
 	switch kind := events.JobKind(*cmp.Or(j.Kind, new(""))); {
 	case kind == events.JobTimer:

@@ -134,9 +134,9 @@ type Resume struct {
 	Messages json.RawMessage `json:"-"`
 }
 
-// Rerun is what a program was given in a turn that suspended, if it gets that turn again in place of the job's result. It does if it
-// has a journal, from which the call that has waited then returns. It also does if the call waited only because it may have been a
-// repeat: the program has not asked for a job, and would take its result for mail.
+// Rerun is the input of a suspended turn, kept to run that turn again once its job has ended. A program with a journal runs
+// again, and its waiting call then returns the job's result. A program also runs again if the call waited only because it may
+// have been a repeat: the program has not asked for a job, and would take its result for mail.
 type Rerun struct {
 	WorkKey string         `json:"work_key"` // its calls may have that as an argument
 	Attempt int            `json:"attempt"`

@@ -42,7 +42,8 @@ func (c Company) Offers(r Role, tool string) bool {
 	return c.lacksFor(r, tool) == ""
 }
 
-// needsChoice reports whether a chat with people has a tool only if seat_tools lists it. They would get no reply during a wait.
+// needsChoice reports whether a role that chats with people gets the tool only if seat_tools lists it. That is so for wait, since
+// people would get no reply meanwhile.
 func (r Role) needsChoice(tool string) bool {
 	return r.chats() && (r.writesShared(tool) || tool == "wait")
 }

@@ -156,7 +156,7 @@ func (f jobFacts) contradiction(before jobFacts) string {
 	return ""
 }
 
-// rewait says how f changes what a timer or a set of questions waits for, or has got.
+// rewait describes a forbidden change to the due time, the questions or the answers of a job, or returns "".
 func (f jobFacts) rewait(before jobFacts) string {
 	stays := func(was, is uint64) bool { return was == 0 || is == was }
 	switch {

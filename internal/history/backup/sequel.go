@@ -38,8 +38,8 @@ type Sequel struct {
 	Unrepeated []erasure.State
 	// Blocks has the digests of the senders who were blocked or unblocked after the backup. The restore does not repeat that.
 	Blocks map[string]bool
-	// Cancelled has who cancelled a chain after the backup, by its token. The restore repeats that if Recancels, which a backup from
-	// below feature level 7 does not allow.
+	// Cancelled maps the token of each chain that was cancelled after the backup to who cancelled it. The restore cancels them
+	// again if Recancels is set, which needs a backup from feature level 7 or above.
 	Cancelled map[string]string
 	Recancels bool
 	// Damages are what is wrong with the archive. The other fields come from the segments that verify.

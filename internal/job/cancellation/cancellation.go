@@ -35,7 +35,7 @@ import (
 const (
 	// askTimeout bounds a question to the log's leader, which stands in for a view that cannot be read.
 	askTimeout = 5 * time.Second
-	// landingTimeout is how long jobs wait for the stopped turns. A turn that takes longer is waited for in the next sweep.
+	// landingTimeout is how long a sweep waits for the stopped turns before it ends their jobs. The next sweep waits for the rest.
 	landingTimeout = 3 * time.Second
 	// settleTimeout bounds a sweep, and how long Cancel waits for the seats.
 	settleTimeout = 8 * time.Second
@@ -214,7 +214,7 @@ func (c *Canceller) StopConversation(ctx context.Context, by operation.Act, seat
 			return err
 		}
 		cancelled = true
-		_ = c.sweep(ctx) // Run insists
+		_ = c.sweep(ctx) // Run tries again
 
 		return nil
 	})
@@ -297,7 +297,7 @@ func (c *Canceller) settleHere(ctx context.Context, a settleArgs) error {
 	if err := c.Awake(ctx, a.Seat); err != nil {
 		return err
 	}
-	_, _, _ = c.sweeps.Do(strconv.FormatUint(a.Position, 10), func() (any, error) { return nil, c.sweep(ctx) }) // Run insists
+	_, _, _ = c.sweeps.Do(strconv.FormatUint(a.Position, 10), func() (any, error) { return nil, c.sweep(ctx) }) // Run tries again
 
 	return c.eachWaiting(ctx, a.Seat, false, func(w inbox.Waiting) error { return c.Inboxes().StopWaiting(ctx, a.Seat, a.Epoch, w.Message, w.Open) })
 }

@@ -163,7 +163,7 @@ func stoppedResult(t commands.Tenure, j job.Record, why string) events.TurnCompl
 	return c
 }
 
-// StopUnheld completes the cancelled work that waits in the jobs of a seat that no node runs, so that whoever follows it learns of
+// StopUnheld completes the cancelled work that waits in the jobs of a seat that no node runs, so that its sender learns of
 // its end. The seat's next holder ends the jobs. shell must write as the owner of the borrowed lease.
 func (h *Host) StopUnheld(ctx context.Context, shell *commands.Shell, t commands.Tenure) error {
 	jobs := map[string]job.Record{}

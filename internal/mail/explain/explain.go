@@ -42,7 +42,7 @@ func Explain(f WorkFacts) TurnExplanation {
 	from, to := f.listed()
 	for i := from; i < to; i++ {
 		t := f.Turns[i]
-		if i > from && t.neverRan() && t.JobID() != "" && t.Kept == nil { // the mail answered a job's question, and the job says so
+		if i > from && t.neverRan() && t.JobID() != "" && t.Kept == nil { // the mail answered a job's question, and is listed with that job
 			continue
 		}
 		turn := ExplainedTurn{Handle: t.Handle, EventID: t.ID, Parent: text(parents[i]), Attempts: attemptsOf(f, t), Job: f.job(t.Handle, t.JobID())}

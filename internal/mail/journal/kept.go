@@ -30,7 +30,7 @@ func (k *Kept) Return(outcome events.CallOutcome, value json.RawMessage, why str
 	k.Results = append(k.Results, s.Digest)
 }
 
-// Inherit adds the steps from before a wait. No failure makes them suspects, since the work has acted on them.
+// Inherit adds the steps from before a wait. They are replayed even after a failed attempt, since the work has acted on them.
 func (j *Journal) Inherit(k *Kept) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
