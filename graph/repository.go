@@ -24,6 +24,10 @@ var issueKey = lazy.Regexp(`^([^/#]+/[^/#]+)#([1-9]\d*)$`)
 
 // whyOf returns the API's why of a job. Every client shows that, so no run that has lost its changes looks like a plain success.
 func whyOf(j job.Record) string {
+	if job.TimerNeedsRetry(j) { // not in j.Why, which the agent would read
+		return "it was restored from a backup, and a person may have ended it since; unless you retry it first, it is stuck when its wait ends"
+	}
+
 	why := cmp.Or(j.Failure, j.Why)
 	if !j.Discarded {
 		return why

@@ -96,7 +96,7 @@ func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, chang
 			j.Retried, j.Failure = true, ""
 			return Ready(j, now), true, nil
 		}
-		if isRestoredTimer(j) && !j.Retried { // it may be due in months, when nobody remembers the restore
+		if TimerNeedsRetry(j) { // it may be due in months, when nobody remembers the restore
 			j.Retried = true
 			return j, true, nil
 		}

@@ -66,3 +66,35 @@ func TestAJobThatWasStuckSaysBothReasonsOnce(t *testing.T) {
 		t.Errorf("it says %q, and after a second restore %q", once.Failure, twice.Failure)
 	}
 }
+
+func TestARestoredTimerGoesOnOnlyAfterARetry(t *testing.T) {
+	at := time.Unix(1e9, 0)
+	decide := func(j job.Record, verb job.Verb) job.Record {
+		t.Helper()
+		j, _, err := job.Decide(j, job.Decision{Verb: verb, Text: "now", Admin: true}, false, at)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		return j
+	}
+
+	restored := job.Restored(job.Record{Kind: events.JobTimer, State: events.JobWaiting, Due: at.Add(time.Hour)}, at)
+	retried := decide(decide(restored, job.Retry), job.Retry)
+	if retried.State != events.JobWaiting || !retried.Due.Equal(restored.Due) {
+		t.Errorf("a retry has ended the wait: %+v", retried)
+	}
+
+	for name, c := range map[string]struct {
+		timer job.Record
+		want  events.JobState
+	}{
+		"restored":       {restored, events.JobStuck},
+		"retried":        {retried, events.JobReady},
+		"restored again": {job.Restored(retried, at), events.JobStuck},
+	} {
+		if j := decide(c.timer, job.Answer); j.State != c.want || j.Outcome != events.JobAnswered {
+			t.Errorf("%s: after an answer it is %s and %s, want %s", name, j.State, j.Outcome, c.want)
+		}
+	}
+}

@@ -15,9 +15,10 @@ func beginTimer(j Record, _ Request) Record {
 	return j
 }
 
-// isRestoredTimer reports whether j waits for its time, although a person may have ended it in a fleet that was lost.
-func isRestoredTimer(j Record) bool {
-	return j.Kind == events.JobTimer && j.State == events.JobWaiting && !j.Restored.IsZero()
+// TimerNeedsRetry reports whether j is a timer that would be stuck when its wait ends, since a person may have ended it in a fleet
+// that was lost.
+func TimerNeedsRetry(j Record) bool {
+	return j.Kind == events.JobTimer && j.State == events.JobWaiting && !j.Restored.IsZero() && !j.Retried
 }
 
 // fire ends the wait of a timer. The record keeps the time, so that each attempt of the agent is told the same.

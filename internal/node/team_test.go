@@ -343,7 +343,10 @@ func TestTimersAndQuestionsSurviveARestore(t *testing.T) {
 		d.expect(lead, "asks", `done *"reply":"r1 on now"*"reply":"r2 on slow 20"*`)
 		d.expect(lead, "passed", `done *"kind":"timer"*`)
 
+		d.graphql(fmt.Sprintf(`{job(id: %q) {why}}`, later), "unless you retry it first")
+		d.graphql(fmt.Sprintf(`mutation {retryJob(id: %q, dryRun: true) {... on Accepted {dryRun {would}}}}`, later), "when its time comes")
 		d.graphql(fmt.Sprintf(`mutation {retryJob(id: %q) {__typename}}`, later), "Accepted")
+		d.graphql(fmt.Sprintf(`{job(id: %q) {why}}`, later), `"why":null`)
 		d.Advance(time.Minute)
 		d.expectOpen(lead, "later")
 		d.Advance(7 * time.Minute)

@@ -126,6 +126,10 @@ func describeDecision(j job.Record, verb job.Verb) string {
 		effect = "delete its sandbox, and not " + effect
 	case verb == job.Cancel:
 		effect = "end it, and not " + effect
+	case job.TimerNeedsRetry(j) && verb == job.Retry:
+		effect += " when its time comes"
+	case job.TimerNeedsRetry(j):
+		effect = "keep the answer, and " + effect + " after a retry"
 	case verb == job.Answer && job.TraitsOf(j.Kind).Launches:
 		effect = "launch its command again"
 	}
