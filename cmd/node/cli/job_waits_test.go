@@ -34,6 +34,7 @@ func TestWaitsOnTheCommandLine(t *testing.T) {
 		{"job show j", []string{one(timer)}, `due +2026-03-02T09:00:00Z\nnote +.tenure job answer job-1 TEXT. ends the wait early`},
 		{"job show j", []string{one(questions)}, `asked +a: why\?\n +reply +42\nasked +b: how\?\n +failed +"it\\x1b broke"\nasked +c: when\?\n +reply +none has come\n$`},
 		{"job show j", []string{tooOld, one(waits + `"kind":"APPROVAL"`)}, `APPROVAL`},
+		{"turn explain lead m", []string{strings.Replace(tree, `"state":"waiting","due"`, `"state":"stuck","outcome":"done","due"`, 1)}, `timer: done; it is stuck`},
 		{"turn explain lead m", []string{tree}, regexp.QuoteMeta(`
 turn    lead: suspended
   job   job-1, questions: waiting for the answers

@@ -296,6 +296,8 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 		return &exitcode.Error{Code: exitcode.TimedOut, Err: r.unfinished(handle, wait)}
 	case r.Completion.Outcome != string(events.OutcomeDone) && r.Completion.Erased:
 		return fmt.Errorf("the turn on %s has %s and is not run again: its work was erased, and a call may already have been made, so check before you send the mail again", display.Text(r.ID), display.Text(r.Completion.Outcome))
+	case r.Completion.Outcome == string(events.OutcomeFailed) && r.Completion.WorkKey == nil: // the ledger does not have this end
+		return fmt.Errorf("the work on %s has failed; if it is parked or stuck, an operator can still run it, so check before you send it under a new id", display.Text(r.ID))
 	case r.Completion.Outcome != string(events.OutcomeDone):
 		return fmt.Errorf("the turn on %s has %s and is not run again", display.Text(r.ID), display.Text(r.Completion.Outcome))
 	}

@@ -20,3 +20,16 @@ func TestSendSaysThatErasedWorkMayHaveMadeACall(t *testing.T) {
 		}
 	}
 }
+
+func TestSendCallsOnlyACompletedFailureFinal(t *testing.T) {
+	t.Parallel()
+	for want, workKey := range map[string]*string{"is not run again": new("ab"), "an operator can still run it": nil} {
+		cmd := &cobra.Command{}
+		cmd.SetOut(io.Discard)
+		c := &cli{now: time.Now, format: formatText}
+		err := c.sent(cmd, sendResult{ID: "m", Completion: &completion{Outcome: "failed", WorkKey: workKey}}, nil, "dev", time.Second)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}

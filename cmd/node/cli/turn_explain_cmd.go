@@ -299,6 +299,10 @@ func explainedJob(j explain.ExplainedJob) string {
 	if j.State != nil && *j.State == string(events.JobWaiting) {
 		how[0] += " " + awaited(j)
 	}
+	if j.State != nil && *j.State == string(events.JobStuck) {
+		return p.String() + ": " + how.String() + "; it is stuck, and `tenure job show` says why"
+	}
+
 	return p.String() + ": " + how.String()
 }
 
