@@ -184,7 +184,7 @@ func TestJobCommands(t *testing.T) {
 
 	var keys map[string]any
 	json.Unmarshal(ask.raw, &keys)
-	if got := slices.Sorted(maps.Keys(keys)); len(got) != 37 || keys["launch"] != nil || keys["to"] != "ada" {
+	if got := slices.Sorted(maps.Keys(keys)); len(got) != 39 || keys["launch"] != nil || keys["to"] != "ada" {
 		t.Errorf("got %s", ask.raw)
 	}
 	if _, page, _ := fleettest.Client(t, holder.url).Get(t.Context(), "/metrics"); !strings.Contains(string(page), `tenure_jobs{kind="approval",state="waiting"} 1`) {
